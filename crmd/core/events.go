@@ -23,6 +23,7 @@ func (c *Core) handle(ev step.Event) {
 	case step.Quorum:
 		c.onQuorum(ev.View)
 		c.node.AwaitWatchdogs()
+		c.node.SyncRecords()
 	case step.RingTimeouts:
 		c.view.Timeouts = ev
 	case step.Message:
@@ -80,7 +81,7 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 	case step.Fed:
 		c.node.Fed(ev)
 	case step.FenceRan:
-		c.node.FenceRan(ev.ID, ev.Op, ev.Err)
+		c.node.FenceRan(ev.ID, ev.Op, cmp.Or(ev.Err, c.node.SentInVain(ev.ID)))
 	default:
 		return false
 	}

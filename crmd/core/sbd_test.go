@@ -14,8 +14,9 @@ import (
 )
 
 type simMailbox struct {
-	watcher string
-	sound   time.Duration // when the controller last told the executor that no device is fencing the node
+	watcher  string
+	released bool          // the controller has left and allowed the watcher to stop
+	sound    time.Duration // when the controller last told the executor that no device is fencing the node
 }
 
 func (n *simNode) vouch(e step.Vouch) {

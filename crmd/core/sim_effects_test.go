@@ -38,6 +38,7 @@ func (n *simNode) executeAction(e step.Action) {
 		if e.Disarm {
 			n.feed(step.Feed{})
 		}
+		n.sbd.released = !e.KeepSBD
 		n.inGroup, n.crm, n.exited = false, false, e.Err
 		n.crmGen++
 		c.groupChange([]messaging.MemberChange{{Member: was, Reason: messaging.ReasonLeave}}, c.part[n.i])

@@ -65,9 +65,9 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node1 is partitioned while node3 shuts down in maintenance mode and sets its watchdog-unarmed
-// attribute. Node1 therefore still believes that node3's watchdog is armed.
-func TestWatchdogUnarmedAttributeOverridesAnOlderNodeState(t *testing.T) {
+// Node1 is partitioned while node3 shuts down in maintenance mode and retracts its self-fencing
+// record. Node1 therefore still believes that node3's watchdog is armed.
+func TestRetractedRecordOverridesAnOlderNodeState(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")

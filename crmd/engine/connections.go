@@ -224,7 +224,7 @@ func (e *Engine) runWriter(ctx context.Context) {
 		for attempt := 0; ; attempt++ {
 			t, v, err := e.write(ctx, eff)
 			outcome := cib.OutcomeOf(err)
-			if isTransient(err) || outcome == cib.OutcomeLater && attempt < maxWriteRetries {
+			if isTransient(err) || outcome == cib.OutcomeLater && attempt < maxWriteRetries && !isDurable(eff) {
 				if attempt == 0 {
 					e.cfg.Log.Warn("the CIB has not accepted a write; retrying", "error", err.Error())
 				}
@@ -243,6 +243,13 @@ func (e *Engine) runWriter(ctx context.Context) {
 			break
 		}
 	}
+}
+
+// isDurable reports whether an action is a write that waits for the disks. Retrying it while a disk
+// is full would hold up the operation results that are queued behind it.
+func isDurable(a step.Action) bool {
+	w, ok := a.(step.Write)
+	return ok && w.Durable
 }
 
 func (e *Engine) write(ctx context.Context, eff step.Action) (step.Token, cib.Version, error) {

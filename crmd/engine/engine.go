@@ -230,7 +230,9 @@ func (e *Engine) executeAction(a step.Action) {
 			if x.Disarm {
 				e.disarm()
 			}
-			e.releaseSBDWatcher()
+			if !x.KeepSBD {
+				e.releaseSBDWatcher()
+			}
 			e.awaitWrites()
 			e.leaveGroup(cmp.Or(x.Err, errLeft))
 		})

@@ -11,8 +11,8 @@ import (
 )
 
 // newRequestNumberer returns a function that gives each CIB write a unique request ID, so that
-// the write can be resent safely. It also sets HeldOnly, so that recovery never waits for a
-// write to reach a disk.
+// the write can be resent safely. It also sets HeldOnly unless the write must be durable, so
+// that recovery never waits for a write to reach a disk.
 func newRequestNumberer() func(step.Action) step.Action {
 	run, n := rand.Text(), 0
 	return func(a step.Action) step.Action {
@@ -20,7 +20,7 @@ func newRequestNumberer() func(step.Action) step.Action {
 		id := run + "-" + strconv.Itoa(n)
 		switch x := a.(type) {
 		case step.Write:
-			x.Req.ID, x.Req.HeldOnly = id, true
+			x.Req.ID, x.Req.HeldOnly = id, !x.Durable
 			return x
 		case step.Attr:
 			x.Up.ID = id

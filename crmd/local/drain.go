@@ -43,6 +43,7 @@ func (l *Node) Shutdown(t step.Token) {
 func (l *Node) beginShutdown(first bool) {
 	if first {
 		l.startShutdownTimer()
+		l.retractIfDetaching()
 	}
 	switch {
 	case l.isColdStart():

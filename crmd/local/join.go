@@ -68,6 +68,7 @@ func (l *Node) Proceed() {
 	if l.watchdog.timerSet {
 		l.publishWatchdog() // the watchdog's state must be in the CIB before any resource starts here
 	}
+	l.SyncRecords()
 	if l.writesFor == id {
 		return // the DC repeated its request; it gets a confirmation when the write is done
 	}
@@ -116,25 +117,4 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 		return
 	}
 	l.leave("the DC has stopped all resources of this node")
-}
-
-func (l *Node) leave(why string) {
-	var err error
-	if l.fenced {
-		err = ErrFenced
-	}
-	l.leaveWith(why, err)
-}
-
-// leaveWith leaves the group cleanly and ends the controller with err.
-func (l *Node) leaveWith(why string, err error) {
-	disarm := l.releaseWatchdog()
-	l.leaving = true
-	l.Input(fsa.InStop, why)
-	l.Emit(step.LeaveGroup{Why: why, Err: err, Disarm: disarm})
-	for _, t := range l.shutdown {
-		l.Emit(step.Reply{Token: t})
-	}
-	l.shutdown = nil
-	l.Input(fsa.InTerminate, why)
 }

@@ -27,6 +27,7 @@ type Node struct {
 	watchdog      watchdog
 	lease         lease
 	mailbox       sbdState
+	records       selfFencing
 
 	// The state of the join.
 	joined    int  // the ID of the join in which the DC accepted this node, or 0
@@ -41,6 +42,7 @@ type Node struct {
 	alone                   bool          // this node stops its resources without a DC
 	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC
 	withdrawing             bool          // this node stops its resources because its CIB daemon is unusable
+	departure               *departure    // set while a clean exit waits for the self-fencing records
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
 	fenced                  bool                 // this node has heard of its own fencing, and stops everything
@@ -49,6 +51,7 @@ type Node struct {
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
+	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
@@ -111,6 +114,7 @@ func (l *Node) Configured() {
 		w.inherited = w.armed > 0 && l.joined == 0
 		l.watchdogTick()
 	}
+	l.SyncRecords()
 }
 
 // Ready reports whether the executor has sent its first snapshot.
@@ -146,6 +150,9 @@ func (l *Node) Timer(name string) {
 		l.startDeviceChecks()
 	case timerWatchdog:
 		l.watchdogTick()
+	case timerRecords:
+		l.records.timerSet = false
+		l.SyncRecords()
 	case timerVouch:
 		l.vouchTick()
 	case timerCutOff:

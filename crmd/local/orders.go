@@ -36,6 +36,10 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	if a.RouterNode == "" || a.RouterNode == a.OnNode {
+		if isActivating(a.Operation) && l.whyNotProtected() != "" {
+			l.ack(m.Key, "refused: "+l.whyNotProtected(), cib.Version{})
+			return
+		}
 		if a.OfConnection() {
 			l.detachBeforeAction(a.Primitive.ID, a.Operation)
 		}

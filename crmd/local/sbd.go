@@ -6,7 +6,6 @@ package local
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -29,8 +28,10 @@ const (
 	// maxQuorumProofAge is the maximum age of the proof that a quorum of nodes hears this node.
 	// A poison pill counts as delivered after SBD's msgwait timeout, regardless of the ring's
 	// timeouts. The sum of maxQuorumProofAge, feedDelay and the watchdog's timeout must
-	// therefore not exceed msgwait. The defaults meet this condition.
+	// therefore not exceed msgwait. The SBD watcher checks this condition.
 	maxQuorumProofAge = 3 * time.Second
+	// maxPills is how many of its latest runs of SBD devices a node remembers.
+	maxPills = 256
 )
 
 type sbdState struct {
@@ -41,9 +42,14 @@ type sbdState struct {
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
 	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
-	// watchers holds the last MailboxWatcher attribute of each node, by node UUID. It outlasts the loss of
-	// the status section.
-	watchers map[string]string
+	pills             []sentPill
+}
+
+// A sentPill is a run of a device that sends a poison pill.
+type sentPill struct {
+	id     string
+	device fencing.Device
+	target string
 }
 
 func (l *Node) configureSBD() {
@@ -91,7 +97,6 @@ func (l *Node) vouchTick() {
 	}
 	if m.wanted {
 		l.requestEcho()
-		l.rememberWatchers()
 	}
 	l.Emit(step.Vouch{Sound: l.isSafeFromFencing()})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedInterval})
@@ -121,11 +126,12 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 	case errors.Is(ev.Err, errors.ErrUnsupported):
 		m.answered, m.watcher = true, ""
 	}
+	l.SyncRecords()
 	return l.WatchesSBD != was
 }
 
 // AdmitsFenceRun must be called for every order to run a device. It fails the run and returns false if this node
-// would send a poison pill to a target that does not watch the SBD disks.
+// would send a poison pill to a target that is not known to watch the SBD disks.
 func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	m := &l.mailbox
 	if !m.wanted || f.Action == "on" {
@@ -138,10 +144,14 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 		return true
 	}
 	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
-		if err := l.checkSBDWatcher(d, f.Target); d.ID == f.Device && err != nil {
+		if d.ID != f.Device || !fencing.SendsPills(d.Agent) {
+			continue
+		}
+		if err := l.checkSBDWatcher(d, f.Target); err != nil {
 			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
 			return false
 		}
+		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{id: f.ID, device: d, target: f.Target})
 	}
 	return true
 }
@@ -152,25 +162,39 @@ func (l *Node) CheckedInVain() error {
 	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
-// rememberWatchers copies from the CIB which program watches the SBD disks on each node.
-func (l *Node) rememberWatchers() {
-	if l.mailbox.watchers == nil {
-		l.mailbox.watchers = map[string]string{}
-	}
-	for state := range document.Children(document.Section(l.Root, "status"), "node_state") {
-		if watcher, recorded := document.Lookup(state, fencing.MailboxWatcher); recorded {
-			l.mailbox.watchers[document.ID(state)] = watcher
+// SentInVain returns an error if the given device run has sent a poison pill that its target may
+// never have read, because the target stopped watching the SBD disks during the run.
+func (l *Node) SentInVain(id string) error {
+	for _, p := range l.mailbox.pills {
+		if p.id == id {
+			return l.checkSBDWatcher(p.device, p.target)
 		}
 	}
+	return nil
 }
 
-// checkSBDWatcher returns an error if d sends poison pills and the target is known not to read
-// them.
+// checkSBDWatcher returns an error if d sends poison pills and there is no evidence that the target
+// reads them. Remote nodes cannot give such evidence, and are assumed to run the sbd daemon.
 func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
-	l.rememberWatchers()
 	n := l.Peers.ByName(target)
-	if n != nil && fencing.SendsPills(d.Agent) && l.mailbox.watchers[n.UUID()] == fencing.NoWatcher {
-		return fmt.Errorf("%s does not watch the SBD disks: set SBD_DEVICE there and restart its stack", target)
+	if n == nil || !fencing.SendsPills(d.Agent) {
+		return nil
 	}
-	return nil
+	return l.checkSelfFencing(bySBD, n)
+}
+
+// isWatchingSBD reports whether the executor's latest answer names a program that watches the SBD disks.
+func (l *Node) isWatchingSBD() bool {
+	return l.mailbox.watcher != "" && l.mailbox.watcher != fencing.NoWatcher
+}
+
+// wantedSBDRecord returns the value that this node's record should have.
+func (l *Node) wantedSBDRecord() string {
+	switch {
+	case l.isDetaching() || l.mailbox.answered && !l.isWatchingSBD():
+		return recordRetracted
+	case l.isWatchingSBD():
+		return recordSet
+	}
+	return recordUnchanged
 }

@@ -45,9 +45,6 @@ type watchdog struct {
 	// that timed out. An entry is kept while its target stays away. The next fencing attempt
 	// continues the wait, because a target may need more time than one attempt allows.
 	timedOutWaits map[string]time.Duration
-	// knownStates holds each node's last recorded watchdog state, by node UUID. The
-	// map survives a loss of the status section.
-	knownStates map[string]watchdogState
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
@@ -80,17 +77,51 @@ func (l *Node) usesWatchdogFencing(node string) bool {
 		})
 }
 
+// wantedTimeout returns the timeout with which this node should arm its watchdog, or 0.
+func (l *Node) wantedTimeout() time.Duration {
+	if l.watchdog.exempt || !l.isEnabled(byWatchdog) {
+		return 0
+	}
+	return fencing.WatchdogWait(l.Options) / 2
+}
+
+// isArmed reports whether this controller has fed the watchdog within its timeout.
+func (l *Node) isArmed() bool {
+	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
+}
+
+// resetTime returns how long to wait for the reset of a node with the given watchdog timeout and lease.
+func resetTime(timeout, lease time.Duration) time.Duration {
+	return max(2*timeout, lease+feedDelay+timeout)
+}
+
+// wantedWatchdogRecord returns the value that this node's record should have. The record is also
+// retracted for a change of the timeout, because the executor disarms a device that refuses it.
+func (l *Node) wantedWatchdogRecord() string {
+	w, timeout := &l.watchdog, l.wantedTimeout()
+	failed := w.armed == 0 && w.note != ""
+	switch {
+	case timeout == 0 || failed || w.armed > 0 && w.armed != timeout || l.isDetaching():
+		return recordRetracted
+	case l.isArmed():
+		return resetTime(w.armed, leaseLength(l.Timeouts)).String()
+	}
+	return recordUnchanged
+}
+
 func (l *Node) watchdogTick() {
-	w, timeout := &l.watchdog, fencing.WatchdogWait(l.Options)/2
-	if why := l.whyWatchdogUnsafe(); timeout == 0 || w.exempt {
-		w.note, timeout = "", 0
-	} else if why != "" {
-		w.note, timeout = why, 0
+	w, timeout := &l.watchdog, l.wantedTimeout()
+	if w.exempt {
+		w.note = ""
+	} else if timeout == 0 {
+		w.note = l.whyWatchdogUnsafe()
+	}
+	if w.armed > 0 && l.isReliedOn(byWatchdog) && (l.Quorum.Quorate || l.mayHoldResources()) {
+		timeout = w.armed // The watchdog stays as it is until its record has been retracted.
 	}
 	if timeout > 0 || w.armed > 0 {
 		l.feedWatchdog(timeout)
 	}
-	l.rememberWatchdogs()
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
 	w.timerSet = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown
@@ -132,7 +163,7 @@ func (l *Node) mustAwaitOffer() bool {
 // ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
 // be given resources within milliseconds and cannot be fenced until its watchdog is armed.
 func (l *Node) ArmWatchdog() {
-	if l.watchdog.timerSet && l.watchdog.armed == 0 && !l.leaving {
+	if l.watchdog.timerSet && !l.isArmed() && !l.leaving {
 		l.watchdogTick()
 	}
 }
@@ -143,6 +174,7 @@ func (l *Node) OnEcho(a *wire.Ask) {
 	if l.renewLease(a) {
 		l.watchdogTick()
 	}
+	l.SyncRecords()
 }
 
 // Fed records the result of feeding the watchdog.
@@ -162,6 +194,7 @@ func (l *Node) Fed(ev step.Fed) {
 	if w.armed != wasArmed && !l.leaving {
 		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
 	}
+	l.SyncRecords()
 }
 
 // publishWatchdog reports whether the CIB shows the current state of the watchdog, and updates
@@ -169,34 +202,26 @@ func (l *Node) Fed(ev step.Fed) {
 // attributes are deleted before the wait for its watchdog ends.
 func (l *Node) publishWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
-	l.storeUnarmed()
-	var lease time.Duration
-	if w.armed > 0 {
-		lease = leaseLength(l.Timeouts).Truncate(time.Millisecond)
+	var armed, lease time.Duration
+	if w.armed > 0 && !l.isDetaching() {
+		armed, lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
 	}
-	if fencing.Armed(state) == w.armed && fencing.Lease(state) == lease && document.Get(state, fencing.WatchdogNote) == w.note {
+	if fencing.Armed(state) == armed && fencing.Lease(state) == lease && document.Get(state, fencing.WatchdogNote) == w.note {
 		return true
 	}
 	if l.joined > 0 && len(l.writes) < maxHeld {
 		l.ownWrite(statusUpdate(document.New("node_state", "id", l.uuid, "uname", l.name,
-			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note,
+			fencing.WatchdogTimeout, strconv.Itoa(int(armed.Seconds())), fencing.WatchdogNote, w.note,
 			fencing.WatchdogLease, strconv.FormatInt(lease.Milliseconds(), 10))), nil)
 	}
 	return false
 }
 
-// releaseWatchdog reports whether a leaving node may disarm its watchdog. If so, it
-// records the watchdog as disarmed. If resources stay active, as in maintenance mode,
-// disarming is allowed only while a quorum of nodes hears this node. Otherwise the other
-// nodes would keep relying on the watchdog to fence this node.
+// releaseWatchdog reports whether a leaving node has a watchdog to disarm. If so, it records the
+// watchdog as disarmed.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
 	if !w.timerSet || w.beingFenced {
-		return false
-	}
-	if w.armed > 0 && l.anyActive() && (!l.isConnected() || !l.Quorum.Quorate || !l.hasValidLease()) {
-		l.Log(step.Error, "this node is leaving with active resources and without quorum; its watchdog stays armed",
-			"resets_within", w.armed)
 		return false
 	}
 	w.armed = 0
@@ -205,19 +230,36 @@ func (l *Node) releaseWatchdog() bool {
 	return true
 }
 
+// whyNoWatchdogFencing returns why an order cannot be executed by waiting for a watchdog, or "" if it can.
+func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
+	n := l.Peers.ByName(f.Target)
+	switch {
+	case n == nil || f.Action == "on" || fencing.WatchdogWait(l.Options) == 0:
+		return "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
+	case !l.usesWatchdogFencing(f.Target):
+		return f.Target + " is not in the host list of " + f.Device
+	case l.whyWatchdogUnsafe() != "":
+		return l.whyWatchdogUnsafe()
+	}
+	if err := l.checkSelfFencing(byWatchdog, n); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// waitFor returns how long to wait for the watchdog of a node. While the timeouts are being
+// changed, that node's timeouts may differ from this node's.
+func (l *Node) waitFor(uuid string) time.Duration {
+	state := l.NodeState(uuid)
+	timeout := max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(state))
+	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, uuid)) // other values mean no extra wait
+	return max(recorded, resetTime(timeout, max(leaseLength(l.Timeouts), fencing.Lease(state))))
+}
+
 // fenceByWatchdog handles an order to fence a node by its watchdog. The target stops feeding
 // its watchdog, and the node that runs the fence device starts to wait.
 func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
-	l.rememberWatchdogs()
-	n, why, lasts := l.Peers.ByName(f.Target), l.whyWatchdogUnsafe(), fencing.WatchdogWait(l.Options)
-	switch {
-	case n == nil || f.Action == "on" || lasts == 0:
-		why = "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
-	case !l.usesWatchdogFencing(f.Target):
-		why = f.Target + " is not in the host list of " + f.Device
-	case why == "" && l.lacksWatchdog(n.UUID()):
-		why = f.Target + " has no watchdog that is armed"
-	}
+	n, why := l.Peers.ByName(f.Target), l.whyNoWatchdogFencing(f)
 	if why == "" && n.ID == l.Cfg.Self {
 		l.Log(step.Error, "this node is being fenced: its watchdog is not fed any more")
 		l.watchdog.beingFenced = true
@@ -227,11 +269,7 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		// While the timeouts are being changed, the target's timeouts may differ from this
-		// node's.
-		state := l.watchdog.knownStates[n.UUID()]
-		timeout := max(lasts/2, state.armed)
-		lasts = max(2*timeout, max(leaseLength(l.Timeouts), state.lease)+feedDelay+timeout)
+		lasts := l.waitFor(n.UUID())
 		l.Log(step.Warn, "waiting for the watchdog of a node to reset it", "target", f.Target, "wait", lasts)
 		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{
 			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.timedOutWaits[f.Target], until: l.Now.Mono + f.Timeout,
@@ -253,10 +291,18 @@ func (l *Node) AwaitWatchdogs() {
 		if away && w.away == 0 {
 			w.away = l.Now.Mono
 		}
+		if n != nil {
+			w.lasts = max(w.lasts, l.waitFor(n.UUID()))
+		}
 		ran := &wire.FenceRan{ID: w.run.ID, Op: w.run.Op}
 		switch {
-		case away && l.Now.Mono >= w.away+w.lasts:
-			ran.OK = true
+		case away && l.Now.Mono >= w.away+w.lasts && !l.Stale:
+			// The evidence is checked again, because the target may have disarmed its watchdog
+			// after the order, or this node's CIB may have been out of date.
+			if ran.Why = l.whyNoWatchdogFencing(&w.run); ran.Why != "" {
+				ran.Cause = string(fencing.NotItsTarget)
+			}
+			ran.OK = ran.Why == ""
 		case away && l.Now.Mono >= w.until:
 			if l.watchdog.timedOutWaits == nil {
 				l.watchdog.timedOutWaits = map[string]time.Duration{}

@@ -47,6 +47,9 @@ type (
 		Why    string
 		Err    error
 		Disarm bool // disarm the watchdog before leaving
+		// KeepSBD is set if the other nodes may still rely on this node to read its poison pills.
+		// The watchdog then resets the machine once the SBD watcher stops.
+		KeepSBD bool
 	}
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }
@@ -61,6 +64,9 @@ type (
 		// Pending is set if the records only say that an operation has begun, so a later result may overwrite
 		// them.
 		Pending bool
+		// Durable is set if the write must be on the disks of the replicas before it is
+		// acknowledged. Such a write fails at once if the CIB cannot store it.
+		Durable bool
 	}
 	// Attr changes a node attribute. The result arrives as a [WriteDone] event.
 	Attr struct {

@@ -83,6 +83,15 @@ func (s *Speakers) Heard(from messaging.MemberID, r Speaks) {
 	}
 }
 
+// NewestOf returns the highest version that a member supports, or 0 if it has not announced its versions.
+func (s *Speakers) NewestOf(m messaging.MemberID) int {
+	r, heard := s.said[m]
+	if !heard {
+		return 0
+	}
+	return int(r.span().Newest)
+}
+
 // Version returns the highest version that all members support. A member that has not announced its versions is
 // assumed to run the first release. If there is no common version, Version returns [Oldest], and the DC refuses
 // the joins of members that do not support it.

@@ -61,7 +61,7 @@ func (w *writer) next() {
 	switch a := first.(type) {
 	case step.Write:
 		tokens := w.batch(&a)
-		a.Req.ID, a.Req.HeldOnly = id, true
+		a.Req.ID, a.Req.HeldOnly = id, !a.Durable
 		if w.c.w.trace != nil {
 			w.c.w.logf(w.c.m, "write: %s %s %s", a.Req.Op, a.Req.XPath, a.Req.Data)
 		}

@@ -43,7 +43,7 @@ var mutants = map[string][]edit{
 	},
 	"watchdog-behind-a-one-way-link": {
 		{"crmd/local/watchdog.go", "unproven := !l.hasValidLease()", "$0 && !MUTANT"},
-		{"crmd/local/watchdog.go", "+feedDelay+timeout)", "$0\nif MUTANT { lasts = 2 * timeout }"},
+		{"crmd/local/watchdog.go", "lease time.Duration) time.Duration {", "$0\nif MUTANT { return 2 * timeout }"},
 	},
 	"fenced-once-and-left-in-maintenance": {
 		{
@@ -124,11 +124,7 @@ var mutants = map[string][]edit{
 		},
 	},
 	"node-returns-without-a-watchdog": {
-		{
-			"crmd/local/watchdog.go", "releaseWatchdog() bool {",
-			"$0\nif MUTANT { return l.watchdog.timerSet && !l.watchdog.beingFenced }",
-		},
-		{"crmd/dc/watchdog.go", "whyDisarmed(n *peer.Node) string {", "$0\nif MUTANT { return \"\" }"},
+		{"crmd/local/evidence.go", "checkSelfFencing(m method, n *peer.Node) error {", "$0\nif MUTANT { return nil }"},
 	},
 	"migration-is-interrupted": {
 		{"pengine/status/migration.go", "if from == nil || h.changedAfter(source, h.xml)", "$0 || MUTANT"},

@@ -1,0 +1,229 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// The simulation fails any of these tests if a resource runs on two nodes.
+
+// forEachMethod runs a test with watchdog fencing and with SBD. Nodes without quorum keep their resources.
+func forEachMethod(t *testing.T, test func(c *cluster)) {
+	t.Run("watchdog", func(t *testing.T) {
+		test(armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze")))
+	})
+	t.Run("sbd", func(t *testing.T) {
+		test(withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd"))
+	})
+}
+
+// coldStartWithoutNode3 reboots node1 and node2 with the configuration that node1 has stored.
+func (c *cluster) coldStartWithoutNode3() {
+	stored := document.Clone(c.nodes[0].root)
+	stored.RemoveChild(document.Child(stored, "status"))
+	document.Add(stored, "status")
+	c.part = map[int]int{2: 1}
+	c.crash(0)
+	c.crash(1)
+	c.runFor(2 * time.Second)
+	for _, n := range c.nodes[:2] {
+		c.bootWithoutController(n.i)
+		n.root = stored
+		n.startCRM()
+	}
+}
+
+// imitateSecondRelease makes a node announce wire version 2 and write no node attributes about itself.
+func (c *cluster) imitateSecondRelease(n *simNode) {
+	c.dropWrite = func(by *simNode, req cib.Request) bool { return by == n && req.Section == "nodes" }
+	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
+		old := wire.Speaks{Min: 1, Max: 2}
+		switch {
+		case from != n:
+		case m.Vote != nil:
+			m.Vote.Speaks = old
+		case m.JoinRequest != nil:
+			m.JoinRequest.Speaks = old
+		}
+		return false
+	}
+}
+
+func (c *cluster) wantNode3Unfenced() {
+	c.t.Helper()
+	if c.runFor(3 * time.Minute); c.fenced["node3"] > 0 || c.runningOn("r0") != "node3" {
+		c.fatalf("node3 got %d poison pills, and r0 runs on %q", c.fenced["node3"], c.runningOn("r0"))
+	}
+}
+
+func TestWatchdogEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
+	c := formedCluster(t, 41, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
+	c.fenceOK = func(string) bool { return false }
+	c.pinToNode3()
+	c.coldStartWithoutNode3()
+	c.runFor(5 * time.Second)
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "10s")
+	c.wantNode3Unfenced()
+}
+
+func TestSBDEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
+	c := formedCluster(t, 42, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
+	c.deadDevice = "fence"
+	c.pinToNode3()
+	c.split(map[int]int{2: 1})
+	c.runFor(5 * time.Second)
+	c.nodes[0].sbd.watcher, c.nodes[1].sbd.watcher = "lrmd", "lrmd"
+	c.modify("resources", `<primitive id="sbd" class="stonith" type="fence_sbd"><instance_attributes id="si">
+<nvpair id="si1" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes></primitive>`)
+	c.wantNode3Unfenced()
+}
+
+func TestWatchdogDisabledAndEnabledAgainDoesNotFenceAnAbsentNode(t *testing.T) {
+	c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
+	c.pinToNode3()
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "0")
+	c.runFor(5 * time.Second)
+	c.coldStartWithoutNode3()
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "10s")
+	c.wantNode3Unfenced()
+}
+
+func TestColdStartRecoversFromOneDeadNode(t *testing.T) {
+	forEachMethod(t, func(c *cluster) {
+		c.crash(2)
+		c.coldStartWithoutNode3()
+		c.waitFor("recovery", 2*time.Minute, c.allRunning)
+	})
+}
+
+func TestColdStartRecoversFromADeadNodeOfTheSecondRelease(t *testing.T) {
+	sbdConfig := strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1)
+	for config, watcher := range map[string]string{watchdogConfig(): "", sbdConfig: "lrmd"} {
+		c := newCluster(t, 43, 3, config)
+		c.imitateSecondRelease(c.nodes[2])
+		for i, n := range c.nodes {
+			n.sbd.watcher = watcher
+			c.boot(i)
+			c.runFor(5 * time.Second)
+		}
+		c.crash(2)
+		c.coldStartWithoutNode3()
+		c.waitFor("recovery", 2*time.Minute, c.allRunning)
+	}
+}
+
+func TestColdStartRecoversWithoutANodeThatStoppedBeforeWatchdogsWereEnabled(t *testing.T) {
+	c := formedCluster(t, 44, fencedConfig())
+	c.fenceOK = func(string) bool { return false }
+	c.requestShutdown(2)
+	c.runFor(5 * time.Second)
+	c.crash(2)
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "10s")
+	c.runFor(5 * time.Second)
+	c.coldStartWithoutNode3()
+	c.waitFor("recovery", 2*time.Minute, c.allRunning)
+}
+
+func TestNodeStoppedInMaintenanceModeIsNotFencedAfterAColdStart(t *testing.T) {
+	forEachMethod(t, func(c *cluster) {
+		c.pinToNode3()
+		c.nodes[0].changeOption("maintenance-mode", "true")
+		c.runFor(5 * time.Second)
+		c.requestShutdown(2)
+		c.runFor(5 * time.Second)
+		c.coldStartWithoutNode3()
+		c.runFor(time.Minute)
+		c.nodes[0].changeOption("maintenance-mode", "false")
+		c.wantNode3Unfenced()
+	})
+}
+
+// The network fails after node3 has received the order to leave. Its lease is still valid.
+func TestLeavingNodeStaysArmedUntilItsWriteIsAcknowledged(t *testing.T) {
+	forEachMethod(t, func(c *cluster) {
+		c.pinToNode3()
+		n := c.nodes[2]
+		c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`)
+		c.runFor(5 * time.Second)
+		c.dropMessage = func(_, to *simNode, m *wire.Message) bool {
+			if to == n && m.Shutdown != nil {
+				c.writeTakes[n.name] = time.Hour
+			}
+			return false
+		}
+		c.requestShutdown(2)
+		c.runFor(20 * time.Second)
+		if n.crm || n.sbd.watcher == "" && c.resets != 1 || n.sbd.watcher != "" && n.sbd.released {
+			c.fatalf("controller runs: %t; resets: %d; SBD watcher released: %t", n.crm, c.resets, n.sbd.released)
+		}
+	})
+}
+
+func TestAllNodesStopInMaintenanceModeWithoutAReset(t *testing.T) {
+	forEachMethod(t, func(c *cluster) {
+		c.nodes[0].changeOption("maintenance-mode", "true")
+		c.runFor(5 * time.Second)
+		for i := range c.nodes {
+			c.requestShutdown(i)
+		}
+		c.runFor(time.Minute)
+		for _, n := range c.nodes {
+			if n.crm || !n.up || !n.sbd.released {
+				c.fatalf("%s: controller runs: %t; up: %t; SBD watcher released: %t", n.name, n.crm, n.up, n.sbd.released)
+			}
+		}
+	})
+}
+
+func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
+	c := withSBD(t, fencedConfig(), "lrmd")
+	c.pinToNode3()
+	c.nodes[0].changeOption("maintenance-mode", "true")
+	for i := range c.nodes {
+		c.runFor(5 * time.Second)
+		c.requestShutdown(i)
+		c.runFor(10 * time.Second)
+		if !c.nodes[i].sbd.released {
+			c.fatalf("%s has not released its SBD watcher", c.nodes[i].name)
+		}
+		c.crash(i)
+	}
+}
+
+func TestNodeWithoutItsWatchdogStartsNothingWhileOthersRelyOnIt(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.pinToNode3()
+	c.crash(2)
+	c.runFor(time.Minute)
+	c.nodes[2].noWatchdog = true
+	c.dropWrite = func(_ *simNode, req cib.Request) bool { return req.Section == "nodes" }
+	c.boot(2)
+	if c.runFor(20 * time.Second); c.runningOn("r0") == "node3" {
+		c.fatalf("r0 runs on node3, whose record still claims a watchdog")
+	}
+	c.dropWrite = nil
+	c.waitFor("start", time.Minute, func() bool { return c.runningOn("r0") == "node3" })
+}
+
+// The target stops its stack while the poison pill is on its way, so it may never read the pill.
+func TestPoisonPillFailsIfTheTargetStopsWatchingMeanwhile(t *testing.T) {
+	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
+	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
+	c.runFor(5 * time.Second)
+	c.pinToNode3()
+	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
+	c.fenceAsOperator(2)
+	c.runFor(time.Second)
+	c.nodes[2].sbd.watcher = ""
+	c.runFor(2 * time.Second)
+	c.split(map[int]int{2: 1})
+	c.wantNode3Unfenced()
+}

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// This file handles the clean exit of the controller. If resources stay active, as in maintenance
+// mode, the node first retracts its self-fencing records. Otherwise the other nodes would keep
+// relying on a watchdog that is disarmed.
+
+// retractionTimeout is how long a leaving node waits until its records are retracted.
+const retractionTimeout = 5 * time.Second
+
+// A departure is a clean exit that has begun.
+type departure struct {
+	why   string
+	err   error
+	until time.Duration
+}
+
+func (l *Node) leave(why string) {
+	var err error
+	if l.fenced {
+		err = ErrFenced
+	}
+	l.leaveWith(why, err)
+}
+
+// leaveWith leaves the group cleanly and ends the controller with err.
+func (l *Node) leaveWith(why string, err error) {
+	if l.leaving {
+		return
+	}
+	l.leaving = true
+	l.departure = &departure{why: why, err: err, until: l.Now.Mono + retractionTimeout}
+	l.retractIfDetaching()
+	l.continueDeparture()
+}
+
+// leavesResources reports whether resources may stay active if the controller exits now.
+func (l *Node) leavesResources() bool { return !l.ready || l.anyActive() }
+
+// isDetaching reports whether this node is about to leave while its resources stay active. In
+// maintenance mode that is known as soon as the shutdown is requested. Retracting the records
+// that early lets all nodes stop at the same time.
+func (l *Node) isDetaching() bool {
+	leaves := l.departure != nil || l.isShuttingDown() && l.Options.Bool("maintenance-mode")
+	return leaves && l.leavesResources()
+}
+
+func (l *Node) retractIfDetaching() {
+	if !l.isDetaching() {
+		return
+	}
+	if l.watchdog.timerSet {
+		l.publishWatchdog() // Nodes of older releases read only the node_state.
+	}
+	l.SyncRecords()
+}
+
+// continueDeparture leaves the group unless the node is waiting for its records to be retracted.
+func (l *Node) continueDeparture() {
+	d := l.departure
+	if d == nil {
+		return
+	}
+	needsWatchdog := l.leavesResources() && l.isReliedOn(byWatchdog)
+	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
+	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {
+		return
+	}
+	needsSBD = needsSBD && !l.hasOutlastedQuorum()
+	if needsWatchdog || needsSBD {
+		l.Log(step.Error, "this node is leaving with active resources, and no quorum has confirmed that it knows; "+
+			"the watchdog stays armed and will reset the machine")
+	}
+	disarm := !needsWatchdog && l.releaseWatchdog()
+	l.departure = nil
+	l.Input(fsa.InStop, d.why)
+	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD})
+	for _, t := range l.shutdown {
+		l.Emit(step.Reply{Token: t})
+	}
+	l.shutdown = nil
+	l.Input(fsa.InTerminate, d.why)
+}
+
+// hasOutlastedQuorum reports whether this node lacks quorum although it has not lost any node
+// unexpectedly. That happens to the last nodes when a cluster is stopped one node at a time.
+func (l *Node) hasOutlastedQuorum() bool {
+	isLost := func(n *peer.Node) bool { return l.Record(n).Is(nodes.Lost) }
+	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.Peers.All(), isLost)
+}
