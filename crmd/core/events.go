@@ -78,8 +78,10 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 		if c.node.Vouched(ev) && c.dc != nil {
 			c.dc.SyncWatchdog()
 		}
+		c.node.SyncRecords()
 	case step.Fed:
 		c.node.Fed(ev)
+		c.node.SyncRecords()
 	case step.FenceRan:
 		c.node.FenceRan(ev.ID, ev.Op, cmp.Or(ev.Err, c.node.SentInVain(ev.ID)))
 	default:

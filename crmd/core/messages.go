@@ -55,6 +55,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	case m.Ask != nil && m.Ask.To == 0:
 		if from == c.view.Member {
 			c.node.OnEcho(m.Ask)
+			c.node.SyncRecords()
 		}
 	case m.Ask != nil:
 		c.onAsk(m.Ask)

@@ -6,20 +6,39 @@ package local
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// This file reads the evidence that a node fences itself (see selffence.go), and keeps the records of
-// the nodes that cannot do so themselves: absent nodes and nodes of older releases.
+// This file reads the evidence that a node fences itself. The file selffence.go explains and writes it.
 
-// recordsSince is the first wire version whose controllers keep their own self-fencing records.
-const recordsSince = 3
+// A method is a way in which a node fences itself. Its value is the name of the node attribute.
+type method string
+
+const (
+	byWatchdog method = "self-fence-watchdog"
+	bySBD      method = "self-fence-sbd"
+)
+
+var methods = []method{byWatchdog, bySBD}
+
+// The values of a record. A watchdog's record can also be set to a duration, which is how long the
+// node may keep running after the other nodes last heard it.
+const (
+	recordSet       = "true"
+	recordRetracted = "false"
+	recordUnchanged = "" // it is not known yet whether the method works
+)
+
+func isSet(record string) bool {
+	_, err := time.ParseDuration(record)
+	return err == nil || record == recordSet
+}
 
 // findRecord returns a node's entry in the nodes section, and the nvpair of its record. Either may be nil.
 func (l *Node) findRecord(m method, uuid string) (node, set, pair *etree.Element) {
@@ -91,51 +110,12 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("%s has never reported that it watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// syncPeerRecords updates the records that other nodes cannot update themselves. It reports whether
-// any of those records may need an update later. Every controller does this, because the DC may
-// run an older release.
-func (l *Node) syncPeerRecords() (inUse bool) {
-	for _, m := range methods {
-		inUse = inUse || l.isEnabled(m)
-		for _, n := range l.Peers.All() {
-			stored := l.storedRecord(m, n.UUID())
-			if n.ID == l.Cfg.Self || !isSet(stored) && !l.isEnabled(m) {
-				continue
-			}
-			inUse = true
-			wanted := l.wantedPeerRecord(m, n, stored)
-			if wanted != recordUnchanged && wanted != stored {
-				l.writeRecord(recordKey{m, n.UUID()}, wanted)
-			}
-		}
-	}
-	return inUse
+// isReliedOn reports whether other nodes may consider this node fenced by the given method.
+func (l *Node) isReliedOn(m method) bool {
+	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid))
 }
 
-func (l *Node) isEnabled(m method) bool {
-	if m == bySBD {
-		return l.mailbox.wanted
-	}
-	return fencing.WatchdogWait(l.Options) > 0 && l.whyWatchdogUnsafe() == ""
-}
-
-func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
-	r := l.Record(n)
-	switch version := l.Speakers.NewestOf(n.Member); {
-	case r.Is(nodes.Detached) && l.Runs(n.UUID()):
-		return recordRetracted
-	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
-		// The node runs nothing, and it has to join before it starts anything.
-		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
-			return recordSet
-		}
-	case !n.Online() || version == 0 || version >= recordsSince:
-	case version > 1:
-		return l.reportedRecord(m, n.UUID())
-	case m == byWatchdog:
-		return recordRetracted // The first release arms no watchdog.
-	default:
-		return recordSet // The first release cannot report whether the sbd daemon runs beside it.
-	}
-	return recordUnchanged
+// resetTime returns how long to wait for the reset of a node with the given watchdog timeout and lease.
+func resetTime(timeout, lease time.Duration) time.Duration {
+	return max(2*timeout, lease+feedDelay+timeout)
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -118,12 +117,6 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		l.ownWrite(req, then)
 	}
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
-}
-
-func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error, int)) {
-	t := l.NextToken()
-	l.answers[t] = then
-	l.Emit(step.CancelOp{On: l.on, Token: t, Resource: rsc, Action: op, Interval: every})
 }
 
 // invokeOp runs an operation of a resource agent.

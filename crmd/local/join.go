@@ -59,6 +59,7 @@ func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 // snapshot.
 func (l *Node) Proceed() {
 	l.runDelayed()
+	l.continueDeparture()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
 		return
 	}

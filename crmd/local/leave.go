@@ -46,17 +46,6 @@ func (l *Node) leaveWith(why string, err error) {
 	l.continueDeparture()
 }
 
-// leavesResources reports whether resources may stay active if the controller exits now.
-func (l *Node) leavesResources() bool { return !l.ready || l.anyActive() }
-
-// isDetaching reports whether this node is about to leave while its resources stay active. In
-// maintenance mode that is known as soon as the shutdown is requested. Retracting the records
-// that early lets all nodes stop at the same time.
-func (l *Node) isDetaching() bool {
-	leaves := l.departure != nil || l.isShuttingDown() && l.Options.Bool("maintenance-mode")
-	return leaves && l.leavesResources()
-}
-
 func (l *Node) retractIfDetaching() {
 	if !l.isDetaching() {
 		return

@@ -4,11 +4,14 @@
 package local
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // A machine is an executor together with its operation history. It represents either this node or a remote
@@ -99,4 +102,16 @@ func (l *machine) storeResult(res lrmd.Result) bool {
 	was := l.lastResults[rsc][key]
 	l.lastResults[rsc][key] = now
 	return was != now
+}
+
+func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error, int)) {
+	t := l.NextToken()
+	l.answers[t] = then
+	l.Emit(step.CancelOp{On: l.on, Token: t, Resource: rsc, Action: op, Interval: every})
+}
+
+// targetRC returns the exit code that the DC expects of an operation. The default is success.
+func targetRC(op lrmd.Op) int {
+	key, _ := graph.ParseKey(op.UserData)
+	return key.TargetRC
 }

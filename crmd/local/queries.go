@@ -24,8 +24,21 @@ func (l *Node) isShuttingDown() bool { return len(l.shutdown) > 0 && !l.leaving 
 // isConnected reports whether this controller is in the group and has a current view of the ring.
 func (l *Node) isConnected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
 
+func (l *Node) hasQuorum() bool { return l.isConnected() && l.Quorum.Quorate }
+
 func (l *Node) anyActive() bool {
 	return len(l.possiblyActive()) > 0 || l.hasStrays()
+}
+
+// leavesResources reports whether resources may stay active if the controller exits now.
+func (l *Node) leavesResources() bool { return !l.ready || l.anyActive() }
+
+// isDetaching reports whether this node is about to leave while its resources stay active. In
+// maintenance mode that is known as soon as the shutdown is requested. Retracting the records
+// that early lets all nodes stop at the same time.
+func (l *Node) isDetaching() bool {
+	leaves := l.departure != nil || l.isShuttingDown() && l.Options.Bool("maintenance-mode")
+	return leaves && l.leavesResources()
 }
 
 // isColdStart reports whether this node has joined a cluster in which the scheduler has not run

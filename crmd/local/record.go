@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/transition/graph"
 )
 
 // requestMetadata requests the metadata of an operation's agent, unless it has been requested
@@ -169,12 +168,6 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 		ops = append(ops, op)
 	}
 	return ops
-}
-
-// targetRC returns the exit code that the DC expects of an operation. The default is success.
-func targetRC(op lrmd.Op) int {
-	key, _ := graph.ParseKey(op.UserData)
-	return key.TargetRC
 }
 
 // writeResult adds a result to the local history and to the CIB.

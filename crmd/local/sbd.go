@@ -126,7 +126,6 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 	case errors.Is(ev.Err, errors.ErrUnsupported):
 		m.answered, m.watcher = true, ""
 	}
-	l.SyncRecords()
 	return l.WatchesSBD != was
 }
 

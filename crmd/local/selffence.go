@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
@@ -17,7 +19,8 @@ import (
 //
 // This file keeps the node's own records true. The node sets a record once the method works. It
 // retracts the record before it turns the method off, and it starts nothing while a record is set
-// whose method does not work. The file evidence.go covers the records of other nodes.
+// whose method does not work. It also keeps the records of the nodes that cannot do so themselves:
+// absent nodes and nodes of older releases.
 
 const (
 	timerRecords = "self-fencing records"
@@ -25,28 +28,8 @@ const (
 	rewriteDelay = time.Second
 )
 
-// A method is a way in which a node fences itself. Its value is the name of the node attribute.
-type method string
-
-const (
-	byWatchdog method = "self-fence-watchdog"
-	bySBD      method = "self-fence-sbd"
-)
-
-var methods = []method{byWatchdog, bySBD}
-
-// The values of a record. A watchdog's record can also be set to a duration, which is how long the
-// node may keep running after the other nodes last heard it.
-const (
-	recordSet       = "true"
-	recordRetracted = "false"
-	recordUnchanged = "" // it is not known yet whether the method works
-)
-
-func isSet(record string) bool {
-	_, err := time.ParseDuration(record)
-	return err == nil || record == recordSet
-}
+// recordsSince is the first wire version whose controllers keep their own self-fencing records.
+const recordsSince = 3
 
 type selfFencing struct {
 	timerSet bool
@@ -68,8 +51,8 @@ type recordWrite struct {
 	ok      bool
 }
 
-// SyncRecords updates the self-fencing records in the CIB, and continues a departure that waits
-// for them. It must be called for every quorum view.
+// SyncRecords updates the self-fencing records in the CIB. It must be called after each quorum view,
+// each echo, and each answer from the executor about the watchdog or the SBD disks.
 func (l *Node) SyncRecords() {
 	if l.Root == nil {
 		return
@@ -81,12 +64,6 @@ func (l *Node) SyncRecords() {
 		l.records.timerSet = true
 		l.Emit(step.SetTimer{Name: timerRecords, At: l.Now.Mono + feedInterval})
 	}
-	l.continueDeparture()
-}
-
-// isReliedOn reports whether other nodes may consider this node fenced by the given method.
-func (l *Node) isReliedOn(m method) bool {
-	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid))
 }
 
 func (l *Node) syncOwnRecord(m method, wanted string) {
@@ -119,8 +96,6 @@ func (l *Node) isAcknowledged(w *recordWrite) bool {
 	return w != nil && w.value == recordRetracted && w.ok &&
 		l.hasQuorum() && w.ring == l.Quorum.Ring && l.Ring.Seq <= w.ring.Seq
 }
-
-func (l *Node) hasQuorum() bool { return l.isConnected() && l.Quorum.Quorate }
 
 // writeRecord writes a record, unless that has to wait. Records are written only with quorum,
 // because a merge would discard the change.
@@ -155,4 +130,53 @@ func (l *Node) whyNotProtected() string {
 		return "the other nodes rely on " + l.name + " to watch the SBD disks, which it does not"
 	}
 	return ""
+}
+
+// syncPeerRecords updates the records that other nodes cannot update themselves. It reports whether
+// any of those records may need an update later. Every controller does this, because the DC may
+// run an older release.
+func (l *Node) syncPeerRecords() (inUse bool) {
+	for _, m := range methods {
+		inUse = inUse || l.isEnabled(m)
+		for _, n := range l.Peers.All() {
+			stored := l.storedRecord(m, n.UUID())
+			if n.ID == l.Cfg.Self || !isSet(stored) && !l.isEnabled(m) {
+				continue
+			}
+			inUse = true
+			wanted := l.wantedPeerRecord(m, n, stored)
+			if wanted != recordUnchanged && wanted != stored {
+				l.writeRecord(recordKey{m, n.UUID()}, wanted)
+			}
+		}
+	}
+	return inUse
+}
+
+func (l *Node) isEnabled(m method) bool {
+	if m == bySBD {
+		return l.mailbox.wanted
+	}
+	return l.canUseWatchdogs()
+}
+
+func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
+	r := l.Record(n)
+	switch version := l.Speakers.NewestOf(n.Member); {
+	case r.Is(nodes.Detached) && l.Runs(n.UUID()):
+		return recordRetracted
+	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
+		// The node runs nothing, and it has to join before it starts anything.
+		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
+			return recordSet
+		}
+	case !n.Online() || version == 0 || version >= recordsSince:
+	case version > 1:
+		return l.reportedRecord(m, n.UUID())
+	case m == byWatchdog:
+		return recordRetracted // The first release arms no watchdog.
+	default:
+		return recordSet // The first release cannot report whether the sbd daemon runs beside it.
+	}
+	return recordUnchanged
 }

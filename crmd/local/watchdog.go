@@ -77,9 +77,14 @@ func (l *Node) usesWatchdogFencing(node string) bool {
 		})
 }
 
+// canUseWatchdogs reports whether watchdog fencing is enabled and safe in this cluster.
+func (l *Node) canUseWatchdogs() bool {
+	return fencing.WatchdogWait(l.Options) > 0 && l.whyWatchdogUnsafe() == ""
+}
+
 // wantedTimeout returns the timeout with which this node should arm its watchdog, or 0.
 func (l *Node) wantedTimeout() time.Duration {
-	if l.watchdog.exempt || !l.isEnabled(byWatchdog) {
+	if l.watchdog.exempt || !l.canUseWatchdogs() {
 		return 0
 	}
 	return fencing.WatchdogWait(l.Options) / 2
@@ -88,11 +93,6 @@ func (l *Node) wantedTimeout() time.Duration {
 // isArmed reports whether this controller has fed the watchdog within its timeout.
 func (l *Node) isArmed() bool {
 	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
-}
-
-// resetTime returns how long to wait for the reset of a node with the given watchdog timeout and lease.
-func resetTime(timeout, lease time.Duration) time.Duration {
-	return max(2*timeout, lease+feedDelay+timeout)
 }
 
 // wantedWatchdogRecord returns the value that this node's record should have. The record is also
@@ -174,7 +174,6 @@ func (l *Node) OnEcho(a *wire.Ask) {
 	if l.renewLease(a) {
 		l.watchdogTick()
 	}
-	l.SyncRecords()
 }
 
 // Fed records the result of feeding the watchdog.
@@ -194,7 +193,6 @@ func (l *Node) Fed(ev step.Fed) {
 	if w.armed != wasArmed && !l.leaving {
 		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
 	}
-	l.SyncRecords()
 }
 
 // publishWatchdog reports whether the CIB shows the current state of the watchdog, and updates
