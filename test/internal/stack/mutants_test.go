@@ -43,7 +43,7 @@ var mutants = map[string][]edit{
 	},
 	"watchdog-behind-a-one-way-link": {
 		{"crmd/local/watchdog.go", "unproven := !l.hasValidLease()", "$0 && !MUTANT"},
-		{"crmd/local/watchdog.go", "lease time.Duration) time.Duration {", "$0\nif MUTANT { return 2 * timeout }"},
+		{"crmd/local/evidence.go", "lease time.Duration) time.Duration {", "$0\nif MUTANT { return 2 * timeout }"},
 	},
 	"fenced-once-and-left-in-maintenance": {
 		{
