@@ -136,7 +136,15 @@ func (c *config) document() string {
 	c.writeOptions(&x)
 	x.add(`<nodes>`)
 	for i := 1; i <= c.nodes; i++ {
-		x.add(`<node id="%d" uname="node%d"/>`, i, i)
+		name := fmt.Sprint("node", i)
+		x.add(`<node id="%d" uname="%s">`, i, name)
+		if c.fencing == "watchdog" && name == c.line.text("unplugged", "") {
+			// The CIB lists only nodes that have joined before, so this node has left a record of its watchdog.
+			x.add(`<instance_attributes id="%s-attributes">`, name)
+			x.pair(name, "self-fence-watchdog", "10s")
+			x.add(`</instance_attributes>`)
+		}
+		x.add(`</node>`)
 	}
 	x.add(`</nodes><resources>`)
 	c.writeResources(&x)
