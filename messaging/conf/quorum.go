@@ -270,6 +270,7 @@ func (b *builder) checkQuorum() {
 		return
 	}
 	b.checkVotes()
+	b.warnOfSecondQuorum()
 	b.checkTieBreaker()
 	if q.Device.Model != "" {
 		b.checkDevice()
@@ -286,6 +287,9 @@ func (b *builder) checkVotes() {
 	if q.TwoNode && nodes > 2 {
 		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and the nodelist has %d", nodes)
 	}
+	if q.TwoNode && nodes == 0 && !c.isTwoNode() {
+		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and expected_votes is %d", c.ExpectedVotes())
+	}
 	if q.TwoNode && q.AutoTieBreaker {
 		b.warn(cmp.Or(q.lines["two_node"], 1),
 			"two_node and auto_tie_breaker are both specified but are not compatible: two_node is off")
@@ -296,7 +300,7 @@ func (b *builder) checkVotes() {
 	if q.Votes.Set && nodes > 0 {
 		b.warn(cmp.Or(q.lines["votes"], 1), "quorum.votes has no effect with a nodelist: set quorum_votes for each node")
 	}
-	waits := q.WaitForAll.Or(0) == 1 || !q.WaitForAll.Set && q.TwoNode
+	waits := q.WaitForAll.Or(0) == 1 || !q.WaitForAll.Set && c.isTwoNode()
 	if q.AutoTieBreaker && c.ExpectedVotes()%2 == 1 && !waits && q.LastManStanding {
 		b.addQuorumError("configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster (add wait_for_all: 1, or take last_man_standing out)",
 			"last_man_standing")

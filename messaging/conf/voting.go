@@ -4,6 +4,7 @@
 package conf
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -18,13 +19,10 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 		Self:            self,
 		Votes:           uint32(q.Votes.Or(1)),
 		ExpectedVotes:   c.ExpectedVotes(),
-		TwoNode:         q.TwoNode,
+		TwoNode:         c.isTwoNode(),
 		AutoTieBreaker:  q.AutoTieBreaker,
 		LastManStanding: q.LastManStanding, Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
-		WaitForAll: q.TwoNode, Tracking: q.ExpectedTracking,
-	}
-	if q.WaitForAll.Set {
-		out.WaitForAll = q.WaitForAll.Value == 1
+		WaitForAll: c.waitsForAll(), Tracking: q.ExpectedTracking,
 	}
 	for _, n := range c.Nodes {
 		if n.ID == self {
@@ -45,4 +43,53 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	}
 	out.Off = q.Provider == "" && len(c.Nodes) == 0
 	return out
+}
+
+// isTwoNode reports whether two_node is set and at most two nodes are configured. Without a
+// nodelist, the number of nodes follows from the expected votes.
+func (c *Config) isTwoNode() bool {
+	if len(c.Nodes) == 0 {
+		return c.Quorum.TwoNode && uint64(c.ExpectedVotes()) <= 2*c.Quorum.Votes.Or(1)
+	}
+	return c.Quorum.TwoNode && len(c.Nodes) <= 2
+}
+
+// waitsForAll reports whether wait_for_all is set or implied. Unlike in corosync,
+// last_man_standing implies it, because restarted nodes have forgotten that the expected votes
+// were lowered.
+func (c *Config) waitsForAll() bool {
+	if c.Quorum.WaitForAll.Set {
+		return c.Quorum.WaitForAll.Value == 1
+	}
+	nodes, sum := c.countVotes()
+	return c.isTwoNode() || c.Quorum.LastManStanding && nodes == sum
+}
+
+// warnOfSecondQuorum warns about settings that allow two quorate partitions. It leaves out
+// two_node, whose purpose that is.
+func (b *builder) warnOfSecondQuorum() {
+	c, q := b.cfg, &b.cfg.Quorum
+	nodes, sum := c.countVotes()
+	all := sum + c.DeviceVotes()
+	tooLow := 2*(c.ExpectedVotes()/2+1) <= all || (q.LastManStanding || q.AutoTieBreaker) && c.ExpectedVotes() < all
+	const restarted = "nodes that have restarted can form a second quorum; set wait_for_all: 1"
+	for _, x := range []struct {
+		on        bool
+		key, text string
+	}{
+		{q.LastManStanding && nodes == sum && !c.waitsForAll(), "last_man_standing", "without wait_for_all, " + restarted},
+		{q.AllowDownscale && !c.waitsForAll(), "allow_downscale", "without wait_for_all, " + restarted},
+		{
+			q.Device.Model != "" && q.Device.MasterWins, "device.master_wins",
+			"the partition with the device's vote is quorate even if another partition has a majority; give the device more votes instead",
+		},
+		{
+			!c.isTwoNode() && tooLow, "expected_votes",
+			fmt.Sprintf("it is %d, but %d votes are configured", c.ExpectedVotes(), all),
+		},
+	} {
+		if x.on {
+			b.warn(cmp.Or(q.lines[x.key], 1), "%s allows two quorate partitions: %s", x.key, x.text)
+		}
+	}
 }

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package conf
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// readVoting parses a file with the given number of nodes and lines in its quorum section.
+func readVoting(t *testing.T, nodes int, options string) *Config {
+	t.Helper()
+	var text strings.Builder
+	text.WriteString("totem {\ncluster_name: c\n")
+	if nodes == 0 {
+		text.WriteString("transport: udp\ninterface {\nbindnetaddr: 192.0.2.0\n}\n")
+	}
+	fmt.Fprintf(&text, "}\nquorum {\nprovider: corosync_votequorum\n%s\n}\nnodelist {\n", options)
+	for id := 1; id <= nodes; id++ {
+		fmt.Fprintf(&text, "node {\nnodeid: %d\nring0_addr: 192.0.2.%d\n}\n", id, id)
+	}
+	c, err := Read("corosync.conf", []byte(text.String()+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestQuorumOptionsAreSafeOrDrawAWarning(t *testing.T) {
+	const twoQuorums = " allows two quorate partitions"
+	for _, tc := range []struct {
+		nodes               int
+		options, warning    string
+		twoNode, waitForAll bool
+	}{
+		{2, "two_node: 1", "", true, true},
+		{3, "two_node: 1", "two_node has no effect", false, false},
+		{0, "two_node: 1\nexpected_votes: 2", "", true, true},
+		{0, "two_node: 1\nexpected_votes: 3", "two_node has no effect", false, false},
+		{5, "last_man_standing: 1", "", false, true},
+		{5, "last_man_standing: 1\nwait_for_all: 0", "last_man_standing" + twoQuorums, false, false},
+		{5, "allow_downscale: 1", "allow_downscale" + twoQuorums, false, false},
+		{5, "allow_downscale: 1\nwait_for_all: 1", "", false, true},
+		{5, "expected_votes: 4", "", false, false},
+		{5, "expected_votes: 4\nauto_tie_breaker: 1", "expected_votes" + twoQuorums, false, false},
+		{5, "expected_votes: 3", "expected_votes" + twoQuorums, false, false},
+		{3, "device {\nmodel: disk\nmaster_wins: 1\ndisk {\npath: /dev/x\n}\n}", "device.master_wins" + twoQuorums, false, false},
+	} {
+		c := readVoting(t, tc.nodes, tc.options)
+		if v := c.Voting(1); v.TwoNode != tc.twoNode || v.WaitForAll != tc.waitForAll {
+			t.Errorf("%d nodes, %q: two_node is %v and wait_for_all is %v", tc.nodes, tc.options, v.TwoNode, v.WaitForAll)
+		}
+		warned := slices.ContainsFunc(c.Warnings, func(w Warning) bool { return strings.Contains(w.String(), tc.warning) })
+		if warned != (tc.warning != "") {
+			t.Errorf("%d nodes, %q: the warnings are %v, want %q", tc.nodes, tc.options, c.Warnings, tc.warning)
+		}
+	}
+}
