@@ -13,10 +13,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/conf"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qdevice"
@@ -62,7 +64,7 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	cfg.Quorum.Device = quorum.Device{Name: DeviceName, Votes: c.DeviceVotes(), MasterWins: d.MasterWins}
 	cfg.Device.Timeout = d.Timeout.Millis(conf.DefaultDeviceTimeout)
 	cfg.Device.SyncTimeout = d.SyncTimeout.Millis(conf.DefaultDeviceSyncTimeout)
-	cfg.Device.Key = fmt.Sprintf("%+v %v", *d, c.Nodes)
+	cfg.Device.Key = deviceKey(c)
 	checks, err := newHeuristicsRunner(s, &d.Heuristics)
 	if err != nil {
 		return err
@@ -74,6 +76,17 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 		cfg.Device.Arbiter, err = newQuorumDisk(s, c, cfg, checks)
 	}
 	return err
+}
+
+// deviceKey identifies the settings that the quorum device uses. It leaves out the nodes' names
+// and addresses, because restarting the device interrupts its vote.
+func deviceKey(c *conf.Config) string {
+	var ids []messaging.NodeID
+	for _, n := range c.Nodes {
+		ids = append(ids, n.ID)
+	}
+	slices.Sort(ids)
+	return fmt.Sprintf("%+v %d %v", c.Quorum.Device, c.DeviceVotes(), ids)
 }
 
 // newQuorumDisk creates the quorum device for the model "disk".

@@ -71,7 +71,7 @@ type Ring struct {
 // Quorum reports the node's quorum state.
 type Quorum struct {
 	Quorate    bool
-	WaitForAll bool
+	WaitForAll bool // has no effect
 	Members    []uint32
 }
 

@@ -96,6 +96,15 @@ func (c *Core) leaseExpiry() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
+// VoteExpiry returns the time from which the server may give this node's vote to another
+// partition, unless it hears from this node. It returns 0 if there is no connection.
+func (c *Core) VoteExpiry() time.Duration {
+	if c.phase != connected {
+		return 0
+	}
+	return c.leaseExpiry()
+}
+
 // Deadline returns the time at which the caller must send the next [Ticked] event. The
 // result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
@@ -167,10 +176,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	keep := c.cast && c.cfg.Algorithm == qnet.LMS && c.quorum.Quorate && c.quorum.WaitForAll
-	if !keep {
-		c.setVote(false)
-	}
+	// With lms and wait_for_all, corosync-qdevice keeps the vote. The server does not know that,
+	// and gives the vote to another partition.
+	c.setVote(false)
 }
 
 // setVote emits a [Vote] action for the current ring, unless the same vote has already been

@@ -11,9 +11,7 @@
 // heartbeat intervals. The server relies on this when it reassigns the vote after 1.5
 // intervals.
 //
-// If the server is unreachable, an ffsplit cluster continues with the votes of its
-// nodes alone. In an lms cluster with wait_for_all, a quorate node keeps the vote until
-// its ring changes.
+// If the server is unreachable, the cluster continues with the votes of its nodes alone.
 //
 // Subpackage client runs the core and provides TLS, timers and heuristics. Subpackage
 // disk implements the other kind of quorum device.
