@@ -34,14 +34,35 @@ func (b *baseline) hasQuorum(left []*status.Node, deviceVote bool) bool {
 			ids, infos[id] = append(ids, id), cores[id].Info()
 		}
 		slices.Sort(ids)
+		actions := map[messaging.NodeID][]quorum.Action{}
 		for _, id := range ids {
-			cores[id].Synced(ring, ids, infos)
-			cores[id].WindowExpired()
+			actions[id] = append(cores[id].Synced(ring, ids, infos), cores[id].WindowExpired()...)
+		}
+		for _, id := range ids {
+			deliver(cores, ids, id, actions[id])
 		}
 	}
 	form(1, b.members, true)
 	form(2, left, deviceVote)
 	return b.cluster.Quorate && cores[ringID(left[0])].Result().Quorate
+}
+
+// deliver passes a node's proposals and confirmations to all members, followed by their replies.
+func deliver(cores map[messaging.NodeID]*quorum.Core, members []messaging.NodeID, from messaging.NodeID, actions []quorum.Action) {
+	for _, action := range actions {
+		replies := map[messaging.NodeID][]quorum.Action{}
+		for _, id := range members {
+			switch a := action.(type) {
+			case *quorum.Propose:
+				replies[id] = cores[id].Proposed(from, a.Rule)
+			case *quorum.Confirm:
+				replies[id] = cores[id].Confirmed(from, a.ID)
+			}
+		}
+		for _, id := range members {
+			deliver(cores, members, id, replies[id])
+		}
+	}
 }
 
 func (b *baseline) voting(self messaging.NodeID) quorum.Config {

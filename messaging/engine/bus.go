@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -306,9 +307,14 @@ func (b *Bus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
 	return &watch{e: b.e, stop: make(chan struct{})}, nil
 }
 
+// expiryRecheck is how often a watch looks at a view whose quorum has expired, until the engine
+// publishes the next view.
+const expiryRecheck = 100 * time.Millisecond
+
 type watch struct {
 	e       *Engine
 	version uint64
+	quorate bool // the quorum flag of the view that was returned last
 	once    sync.Once
 	stop    chan struct{}
 }
@@ -317,12 +323,18 @@ type watch struct {
 func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	for {
 		v, version, changed := w.e.currentView()
-		if version != w.version {
-			w.version = version
+		if version != w.version || v.Quorate != w.quorate {
+			w.version, w.quorate = version, v.Quorate
 			return v, nil
+		}
+		// A lease or vote that has just expired can be renewed before the engine publishes the loss.
+		var recheck <-chan time.Time
+		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
+			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()
 		}
 		select {
 		case <-changed:
+		case <-recheck:
 		case <-ctx.Done():
 			return messaging.QuorumView{}, ctx.Err()
 		case <-w.stop:

@@ -83,6 +83,8 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
+	// decisive is the device on whose vote the published view depends, or nil.
+	decisive atomic.Pointer[expiringArbiter]
 }
 
 // holdSync delays this node's sync message for a new membership if necessary. It waits for
@@ -203,12 +205,13 @@ func (e *Engine) publishLeaseExpiry() {
 	e.arbitration.expiry.Store(int64(at))
 }
 
-// currentView returns the quorum view, and clears its quorum flag if the lease has expired. It
-// checks the lease itself because, after this process has been paused, the lease's timer
-// may not have fired yet.
+// currentView returns the quorum view, and clears its quorum flag if the lease or a decisive vote
+// of the device has expired. It checks them itself because, after this process has been paused,
+// their timers may not have fired yet.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
+	voteExpired := e.hasDecisiveVoteExpired() // read first, because it is reset after the view has changed
 	v, version, changed = e.views.get()
-	if v.Quorate && e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load() {
+	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {
 		v.Quorate = false
 		v.Flags = slices.DeleteFunc(v.Flags, func(f string) bool { return f == "Quorate" })
 	}
@@ -221,78 +224,6 @@ func (e *Engine) onLeaseTimer() {
 	if e.arbitration.expired && !was {
 		e.cfg.Log.Warn("no token arrived before the quorum lease expired; this node has suspended its quorum", "lease", e.cfg.Lease)
 	}
-}
-
-// runArbiter runs the quorum device until the engine stops.
-func (e *Engine) runArbiter(ctx context.Context) {
-	e.arbitration.start = func() {
-		arbiter := e.cfg.Device.Arbiter
-		if arbiter == nil {
-			return
-		}
-		run, cancel := context.WithCancel(ctx)
-		e.arbitration.stop = cancel
-		e.notifyArbiter()
-		e.wg.Go(func() {
-			defer cancel()
-			if err := arbiter.Run(run, e.poll); err != nil && run.Err() == nil {
-				e.cfg.Log.Error("the quorum device failed; its vote is ignored", "error", err)
-			}
-		})
-	}
-	e.arbitration.start()
-}
-
-// switchDevice replaces, adds or removes the quorum device.
-func (e *Engine) switchDevice(d DeviceConfig) {
-	if d.Key == e.cfg.Device.Key {
-		return
-	}
-	if e.arbitration.stop != nil {
-		e.arbitration.stop()
-		e.arbitration.stop = nil
-	}
-	e.cfg.Device = d
-	if e.arbitration.start != nil {
-		e.arbitration.start()
-	}
-	e.cfg.Log.Info("arbitration device changed", "present", d.Arbiter != nil)
-}
-
-// poll applies the device's vote. It implements [Poll].
-func (e *Engine) poll(ctx context.Context, ring messaging.RingID, cast bool) error {
-	return e.call(ctx, func() { e.onDeviceVote(ring, cast) })
-}
-
-func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
-	if ring != e.ring {
-		return
-	}
-	a := &e.arbitration
-	if a.device != nil {
-		a.device.Stop()
-	}
-	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.onDeviceTimeout) })
-	if a.holding {
-		// Votes are not counted until all sync messages have arrived. However, if the
-		// device refuses its vote, this node must give up the quorum of the previous view
-		// immediately.
-		e.votes.DeviceAnswered(cast)
-		a.denied = a.denied || a.needsDevice && !cast
-		a.needsDevice = false
-		e.publishView()
-		e.releaseSync()
-		return
-	}
-	e.handleQuorumActions(e.votes.Poll(cast))
-}
-
-func (e *Engine) onDeviceTimeout() {
-	if !e.votes.DeviceAlive() {
-		return
-	}
-	e.cfg.Log.Warn("the quorum device is not responding; its vote is ignored", "for", e.cfg.Device.Timeout)
-	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
 // notifyArbiter sends the current ring and quorum state to the device.

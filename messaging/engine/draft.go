@@ -130,16 +130,27 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	// Skip the check of the expected votes if the new configuration sets two_node. With
-	// that option, a single-node cluster keeps quorum when a second node is added.
-	next, _ := c.Quorum.Normalize()
-	pair := next.TwoNode && next.ExpectedVotes == 2
-	if want := next.ExpectedVotes; want > e.votes.Result().ExpectedVotes && !pair {
-		if err := e.votes.CheckExpected(want); err != nil {
-			out = append(out, fmt.Sprintf("%s: start the missing nodes first", err))
-		}
+	if err := e.checkRaisedVotes(c.Quorum); err != nil {
+		out = append(out, fmt.Sprintf("%s: start the missing nodes first", err))
 	}
 	return out
+}
+
+// checkRaisedVotes returns an error if new settings raise the expected votes beyond what this
+// partition can meet.
+func (e *Engine) checkRaisedVotes(next quorum.Config) error {
+	next, _ = next.Normalize()
+	now, want := e.votes.Result(), next.ExpectedVotes
+	// With two_node, a single-node cluster keeps quorum when a second node is added.
+	if want <= now.ExpectedVotes || next.TwoNode && want == 2 {
+		return nil
+	}
+	endsTwoNode := slices.Contains(now.Flags, "2Node") && !next.TwoNode && next.Device.Name == ""
+	if endsTwoNode && now.Quorate && 2*now.TotalVotes <= want {
+		return fmt.Errorf("%w: with %d expected votes and without two_node, this partition of %d votes would lose quorum",
+			quorum.ErrVotes, want, now.TotalVotes)
+	}
+	return e.votes.CheckExpected(want)
 }
 
 // stageDraft makes this node accept packets from nodes that have already applied the new
@@ -195,8 +206,10 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.updatePeers()
 	e.ringMTU = c.Totem.MTU
 	e.reconfigureRing(c.Totem)
-	e.switchDevice(c.Device)
-	e.handleQuorumActions(e.votes.Reconfigure(c.Quorum))
+	e.reconfigureVotes(c.Quorum, c.Device)
+	if c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes {
+		e.warnIfAbsentNodesCountDifferently("expected_votes")
+	}
 	return nil
 }
 

@@ -6,6 +6,7 @@ package engine
 import (
 	"testing"
 
+	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/quorum"
 	"github.com/quorate/quorate/messaging/reload"
 )
@@ -17,6 +18,8 @@ func seeds(t testing.TB) (out [][]byte) {
 		&syncPayload{Stamp: reload.Stamp{Number: 3, Digest: []byte("digest")}},
 		&operation{Op: opVotes, Node: 3, Value: 2, Ask: 9},
 		&operation{Op: opInfo, Info: &quorum.Info{Votes: 1, Epoch: 8, Base: 4}},
+		&syncPayload{Info: quorum.Info{Memory: &quorum.Memory{Rule: quorum.Rule{Expected: 3, Tie: 1}, Informed: true}}},
+		&operation{Op: opPropose, Rule: &quorum.Rule{Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}},
 		&operation{Op: opReload, Reload: &reload.Message{
 			Kind: reload.Vote, Round: reload.Round{Origin: 1, Count: 2, Rep: 1, Seq: 8}, Digest: []byte("digest"), Faults: []string{"line 3"}, Text: []byte("text"),
 		}},

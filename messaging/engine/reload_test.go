@@ -255,6 +255,22 @@ func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	})
 }
 
+func TestReloadDoesNotEndTwoNodeModeOnTheLastNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := threeNodeConfig()
+		f.nodes, f.pair = f.nodes[:2], true
+		l := newFileLab(t, f, 1, 2)
+		defer l.StopAll()
+		awaitAll(l, 1, 2)
+		l.Stop(2)
+		awaitAll(l, 1)
+		l.write(threeNodeConfig(), 1)
+		if err := l.reload(1); err == nil || !strings.Contains(err.Error(), "without two_node") {
+			t.Errorf("a third node is added: %v", err)
+		}
+	})
+}
+
 func TestReloadRemovesOfflineNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)

@@ -47,6 +47,8 @@ type operation struct {
 	Info *quorum.Info
 	// Reload is the payload of opReload.
 	Reload *reload.Message
+	// Rule is the payload of opPropose and opConfirm. The latter sets only the rule's ID.
+	Rule *quorum.Rule
 }
 
 // These are the values of operation.Op.
@@ -58,6 +60,8 @@ const (
 	opKill      = 5
 	opInfo      = 6
 	opWindow    = 7
+	opPropose   = 8
+	opConfirm   = 9
 )
 
 var handle codec.MsgpackHandle
@@ -130,6 +134,10 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 			}
 		case *quorum.Tell:
 			e.multicastDeviceState()
+		case *quorum.Propose:
+			e.queueOwnOperation(operation{Op: opPropose, Rule: &a.Rule})
+		case *quorum.Confirm:
+			e.queueOwnOperation(operation{Op: opConfirm, Rule: &quorum.Rule{ID: a.ID}})
 		case *quorum.Track:
 			e.saveExpectedVotes(a.Votes)
 		case *quorum.Waiting:
@@ -156,11 +164,13 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 		if err = e.votes.CheckExpected(op.Value); err == nil {
 			e.handleQuorumActions(e.votes.SetExpected(op.Value))
 			e.cfg.Log.Info("expected votes changed", "to", op.Value, "node", uint32(s.From))
+			e.warnIfAbsentNodesCountDifferently("expected_votes")
 		}
 	case opVotes:
 		if err = e.votes.CheckVotes(op.Node, op.Value); err == nil {
 			e.handleQuorumActions(e.votes.SetVotes(op.Node, op.Value))
 			e.cfg.Log.Info("votes changed", "node", uint32(op.Node), "to", op.Value)
+			e.warnIfAbsentNodesCountDifferently("quorum_votes")
 		}
 	case opInfo:
 		if op.Info != nil {
@@ -170,9 +180,20 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 		if op.Ring == e.ring.Seq {
 			e.handleQuorumActions(e.votes.WindowExpired())
 		}
+	case opPropose:
+		if op.Rule != nil {
+			e.handleQuorumActions(e.votes.Proposed(s.From, *op.Rule))
+		}
+	case opConfirm:
+		if op.Rule != nil {
+			e.handleQuorumActions(e.votes.Confirmed(s.From, op.Rule.ID))
+		}
 	case opCancelWFA:
 		e.handleQuorumActions(e.votes.CancelWaitForAll())
 		e.cfg.Log.Info("wait_for_all cancelled", "node", uint32(s.From))
+		if e.cfg.Quorum.LastManStanding || e.cfg.Quorum.AllowDownscale {
+			e.warnIfAbsentNodesCountDifferently("wait_for_all")
+		}
 	case opKill:
 		e.handleKill(s, &op)
 	case opReload:
@@ -185,6 +206,15 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 			ask <- err
 			delete(e.pendingOps, op.Ask)
 		}
+	}
+}
+
+// warnIfAbsentNodesCountDifferently logs a warning if a setting has changed without some of the
+// configured nodes.
+func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
+	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
+		e.cfg.Log.Warn("a quorum setting was changed while nodes are absent; those nodes may form a second quorate partition",
+			"setting", setting, "members", plainIDs(e.countedSet))
 	}
 }
 
@@ -234,7 +264,9 @@ func (e *Engine) publishView() {
 		e.setCmapUint("runtime.votequorum.lowest_node_id", 32, uint64(slices.Min(e.countedSet)))
 		e.setCmapUint("runtime.votequorum.highest_node_id", 32, uint64(slices.Max(e.countedSet)))
 	}
-	if was := e.views.set(v); was.Quorate != v.Quorate {
+	was := e.views.set(v)
+	e.trackDecisiveVote(r)
+	if was.Quorate != v.Quorate {
 		e.announceQuorum(v)
 	}
 	e.notifyArbiter()

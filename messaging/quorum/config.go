@@ -30,7 +30,7 @@ type Config struct {
 	// ExpectedVotes is the total of the votes of all nodes and the device.
 	ExpectedVotes uint32
 	// TwoNode makes one of two votes sufficient. It implies WaitForAll unless that is
-	// explicitly disabled.
+	// explicitly disabled. It must not be set if more than two nodes are configured.
 	TwoNode bool
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
@@ -122,6 +122,8 @@ type Info struct {
 	// they never were. After they have been lowered, a member's votes count only if the
 	// member has been quorate in that ring or a later one.
 	Base uint64
+	// Memory is nil in the Info of older releases, which use Tie and Base instead.
+	Memory *Memory
 }
 
 // Flags describe a node's state. The bits match those of votequorum.
@@ -176,7 +178,8 @@ type Result struct {
 	DeviceCast    bool                        // this node has the device's vote
 }
 
-// An Action is one output: *StartWindow, *StopWindow, *Waiting, *Tell, *Track.
+// An Action is one output: *StartWindow, *StopWindow, *Waiting, *Tell, *Track, *Propose,
+// *Confirm.
 type Action interface{ action() }
 
 // A StartWindow action starts the last_man_standing timer. When the timer fires, the
@@ -197,6 +200,16 @@ type Tell struct{}
 // A Track action asks the caller to persist the highest expected votes.
 type Track struct{ Votes uint32 }
 
+// A Propose action asks the caller to multicast a rule. All members, including this node, pass
+// the rule to [Core.Proposed].
+type Propose struct{ Rule Rule }
+
+// A Confirm action asks the caller to multicast the ID of a proposal that this node has
+// recorded. All members, including this node, pass the ID to [Core.Confirmed].
+type Confirm struct{ ID RuleID }
+
+func (*Propose) action()     {}
+func (*Confirm) action()     {}
 func (*StartWindow) action() {}
 func (*StopWindow) action()  {}
 func (*Waiting) action()     {}

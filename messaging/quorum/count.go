@@ -56,10 +56,6 @@ func (c *Core) isTwoNodeActive() bool {
 	return c.cfg.TwoNode && nodes <= 2
 }
 
-// isPair reports whether two_node is in effect and no third vote is configured. Either
-// node alone then has quorum, even if the cluster was larger before a reload.
-func (c *Core) isPair() bool { return c.isTwoNodeActive() && c.full == 2 }
-
 // setAllExpected sets the expected votes of all members to v.
 func (c *Core) setAllExpected(v uint32) {
 	for _, n := range c.nodes {
@@ -70,25 +66,18 @@ func (c *Core) setAllExpected(v uint32) {
 }
 
 // recalculate updates the expected votes, the number of votes needed for quorum, and
-// whether the partition is quorate. If the byNodes flag is set, the expected votes are
-// set to the number of members. Otherwise this method never lowers them.
-func (c *Core) recalculate(out []Action, byNodes bool) []Action {
+// whether the partition is quorate. It never lowers the expected votes.
+func (c *Core) recalculate(out []Action) []Action {
 	if c.cfg.Off {
 		c.quorate = true
 		return out
 	}
-	votes, nodes := c.nodeVotes()
+	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
 		votes += c.cfg.Device.Votes // whether or not the device has cast its vote
 	}
 	self := c.nodes[c.cfg.Self]
 	high := max(self.info.Expected, votes)
-	if byNodes {
-		high = nodes
-		if c.cfg.AllowDownscale {
-			high = max(high, c.barrier)
-		}
-	}
 	c.setAllExpected(high)
 	self.info.Expected = high // update this node too, even if it is leaving
 	if c.cfg.Tracking && high > c.tracked {
@@ -106,7 +95,7 @@ func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 	} else {
 		c.expected = max(c.expected, self.info.Expected)
 	}
-	return out
+	return c.proposeIfNeeded(out)
 }
 
 func (c *Core) decide(out []Action, total uint32) []Action {
@@ -118,15 +107,9 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 		}
 		c.wfa = false
 	}
-	ok := (c.quorum <= total || c.winsTie(total)) && (c.inside.hasMajority(c.hasTieBreaker()) || c.isPair()) || c.hasMasterVote()
-	if c.cfg.WaitForAll {
-		c.wfa = !ok
-	}
-	c.quorate = ok
-	if ok {
-		c.tieNode = c.tieBreaker()
-		c.tie, c.epoch = c.tieNode, max(c.ring, 1)
-		c.admitAllMembers()
+	c.quorate = (c.quorum <= total || c.winsTie(total)) && c.accepted || c.hasMasterVote()
+	if c.quorate {
+		c.tie, c.epoch = c.tieBreaker(), max(c.ring, 1)
 	}
 	return out
 }

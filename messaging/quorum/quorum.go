@@ -4,17 +4,9 @@
 package quorum
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/messaging"
-)
-
-// Errors returned for administrators' requests.
-var (
-	// ErrVotes indicates that a requested number of votes is out of range, is lower than
-	// the votes that are present, or would make the partition lose quorum.
-	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
 
 // A Core holds one node's view of the votes. It is not safe for concurrent use.
@@ -31,17 +23,23 @@ type Core struct {
 	tracked  uint32 // highest expected votes ever
 	wfa      bool   // wait_for_all is withholding quorum
 	first    bool
-	window   bool             // the last_man_standing window is running
-	device   Flags            // this node's current device flags, which may not be announced yet
-	between  bool             // the ring has changed and the members' Info is pending
-	tieNode  messaging.NodeID // tie breaker chosen when this node was last quorate
-	epoch    uint64           // ring number at which tieNode was chosen
-	tie      messaging.NodeID // tie breaker of the latest quorate view known to any member
-	ring     uint64           // number of this view's ring
-	base     uint64           // epoch at which the expected votes were lowered
-	full     uint32           // expected votes as configured at the start
-	inside   electorate       // the members that count toward the lowered quorum
-	settling bool             // after a reload, the expected votes may drop to the configured value
+	window   bool   // the last_man_standing window is running
+	device   Flags  // this node's current device flags, which may not be announced yet
+	between  bool   // the ring has changed and the members' Info is pending
+	ring     uint64 // number of this view's ring
+	full     uint32 // expected votes as configured
+	settling bool   // after a reload, the expected votes may drop to the configured value
+
+	// These fields are announced in the fields of [Info] and [Memory] with the same names.
+	tie        messaging.NodeID
+	epoch      uint64
+	base       uint64
+	rule, next Rule
+	informed   bool
+	target     uint32
+
+	accepted bool // the rules, or an administrator, allow this membership to be quorate
+	round    round
 }
 
 type node struct {
@@ -69,6 +67,7 @@ func New(cfg Config) (*Core, error) {
 	c.nodes[cfg.Self] = &node{info: Info{Votes: cfg.Votes, Expected: expected}, member: true}
 	c.members = []messaging.NodeID{cfg.Self}
 	c.device = initialDeviceFlags(cfg.Device)
+	c.accepted = !c.usesRules()
 	return c, nil
 }
 
@@ -87,12 +86,13 @@ func initialDeviceFlags(d Device) (f Flags) {
 // Info returns the state that this node announces to the others.
 func (c *Core) Info() Info {
 	in := c.nodes[c.cfg.Self].info
-	in.Flags, in.Tie, in.Epoch = c.device, c.tieNode, c.epoch
+	in.Flags, in.Tie, in.Epoch = c.device, c.tie, c.epoch
 	in.Base, in.Expected = c.base, c.expected
+	in.Memory = &Memory{Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes()}
 	for _, f := range []struct {
 		on  bool
 		bit Flags
-	}{{c.quorate, FlagQuorate}, {c.wfa, FlagWaitForAll}, {c.first, FlagFirst}} {
+	}{{c.quorate, FlagQuorate}, {c.cfg.WaitForAll && !c.quorate, FlagWaitForAll}, {c.first, FlagFirst}} {
 		if f.on {
 			in.Flags |= f.bit
 		}
@@ -103,7 +103,6 @@ func (c *Core) Info() Info {
 // Synced installs the membership of the ring with the given sequence number, using the
 // Info that each member announced. A member whose Info is missing has no votes.
 func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]Info) []Action {
-	var out []Action
 	lost := false
 	for id, n := range c.nodes {
 		now := slices.Contains(members, id)
@@ -114,6 +113,9 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	slices.Sort(c.members)
 	if len(members) > 1 {
 		c.first = false
+	}
+	if len(members) > 2 {
+		c.cfg.TwoNode = false // without a nodelist, more nodes can join than were configured
 	}
 	for _, id := range c.members {
 		in, ok := infos[id]
@@ -126,8 +128,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 		c.storeInfo(id, in)
 	}
 	c.ring, c.between = seq, false
-	c.adoptLatestView()
-	out = c.recalculate(out, false)
+	out := c.countNewMembership()
 	switch {
 	case c.cfg.LastManStanding && (lost || c.window) && c.quorate:
 		c.window = true
@@ -135,6 +136,25 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	case c.window && !c.quorate:
 		c.window = false
 		out = append(out, &StopWindow{})
+	}
+	return out
+}
+
+// countNewMembership decides whether a membership is quorate, using its members' Info.
+func (c *Core) countNewMembership() []Action {
+	latest := c.latestQuorateInfo()
+	c.adoptLatestView(latest)
+	c.adoptLatestRules(latest)
+	// The expected votes may have been lowered elsewhere with the consent of a member that has
+	// restarted since. Only wait_for_all permits ignoring such members, because without it, a
+	// majority of freshly started nodes must be quorate.
+	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
+	out := c.recalculate(nil)
+	c.wfa = c.cfg.WaitForAll && !c.quorate
+	if c.quorate {
+		c.base = latest.Base
+	} else {
+		c.target = 0
 	}
 	return out
 }
@@ -163,9 +183,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
-		return c.SetExpected(c.cfg.ExpectedVotes)
+		return c.setExpected(nil, c.cfg.ExpectedVotes)
 	}
-	return c.recalculate(nil, false)
+	return c.recalculate(nil)
 }
 
 // shouldRestoreExpected reports whether the expected votes should drop back to the configured
@@ -179,36 +199,11 @@ func (c *Core) shouldRestoreExpected() bool {
 	return votes <= c.cfg.ExpectedVotes && c.nodes[c.cfg.Self].info.Expected > c.cfg.ExpectedVotes
 }
 
-// Left records that nodes announced their departure.
-func (c *Core) Left(ids []messaging.NodeID) []Action {
-	if !c.cfg.AllowDownscale || len(ids) == 0 {
-		return nil
-	}
-	for _, id := range ids {
-		if n := c.nodes[id]; n != nil {
-			n.member = false
-		}
-	}
-	before := c.nodes[c.cfg.Self].info.Expected
-	return c.rebaseIfLowered(before, c.recalculate(nil, true))
-}
-
-// WindowExpired ends the last_man_standing window and lowers the expected votes to the
-// current membership. It must be called in the total order, so that all members do the
-// same.
-func (c *Core) WindowExpired() []Action {
-	c.window = false
-	if !c.quorate || !c.cfg.LastManStanding {
-		return nil
-	}
-	before := c.nodes[c.cfg.Self].info.Expected
-	return c.rebaseIfLowered(before, c.recalculate(nil, true))
-}
-
 // CancelWaitForAll stops wait_for_all from withholding quorum.
 func (c *Core) CancelWaitForAll() []Action {
 	c.wfa = false
-	return c.recalculate(nil, false)
+	c.accepted = c.accepted || c.isAccepted(false)
+	return c.recalculate(nil)
 }
 
 // Poll records whether the device currently gives its vote to this node, and marks the
@@ -267,7 +262,7 @@ func (c *Core) setDevice(f Flags) []Action {
 		// had announced their state.
 		return []Action{&Tell{}}
 	}
-	return c.recalculate([]Action{&Tell{}}, false)
+	return c.recalculate([]Action{&Tell{}})
 }
 
 // DeviceAlive reports whether the quorum device is reporting its vote regularly.
@@ -304,109 +299,4 @@ func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 		}
 	}
 	return votes
-}
-
-// CheckExpected returns an error if the expected votes cannot be set to v. It uses only
-// information from the total order, so all members give the same answer.
-func (c *Core) CheckExpected(v uint32) error {
-	total := c.orderedTotal()
-	if v < total || v == 0 {
-		return fmt.Errorf("%w: %d expected votes is less than the %d votes present", ErrVotes, v, total)
-	}
-	if v > MaxVotes {
-		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
-	}
-	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {
-		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
-	}
-	return nil
-}
-
-// SetExpected changes the expected votes. It must be called in the total order, so that
-// all members change them at the same point.
-func (c *Core) SetExpected(v uint32) []Action {
-	if v == 0 || v > MaxVotes {
-		return nil
-	}
-	before := c.nodes[c.cfg.Self].info.Expected
-	c.cfg.ExpectedVotes, c.barrier = v, v
-	if c.cfg.Tracking {
-		v = max(v, c.tracked)
-	}
-	c.setAllExpected(v)
-	if v < before {
-		c.base, c.inside = 0, electorate{} // an administrator lowered the votes explicitly, so all members count again
-	}
-	return c.rebaseIfLowered(before, c.recalculate(nil, false))
-}
-
-// CheckVotes returns an error if a node cannot be given the requested number of votes.
-func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
-	n := c.nodes[id]
-	switch {
-	case n == nil:
-		return fmt.Errorf("%w: node %d was never seen", messaging.ErrNoNode, id)
-	case votes > MaxVotes:
-		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
-	}
-	total := c.orderedTotal()
-	if n.member {
-		total = total - n.info.Votes + votes
-	}
-	if need := max((c.highestExpected()+2)/2, (total+2)/2); need > total && !c.isTwoNodeActive() {
-		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d",
-			ErrVotes, votes, id, total, need)
-	}
-	return nil
-}
-
-// SetVotes changes the votes of one node. It must be called in the total order.
-func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
-	n := c.nodes[id]
-	if n == nil || votes > MaxVotes {
-		return nil
-	}
-	n.info.Votes = votes
-	if id == c.cfg.Self {
-		c.cfg.Votes = votes
-	}
-	if votes > 1 {
-		c.cfg.LastManStanding = false
-	}
-	return c.recalculate(nil, false)
-}
-
-// Reconfigure applies the options that can change at run time: the votes, the expected
-// votes, the quorum device, and two_node together with the wait_for_all that it implies.
-// It must be called in the total order.
-//
-// An administrator may have given nodes more votes than configured, which raises the
-// expected votes. In that case the expected votes drop again once the members have
-// announced their configured votes.
-func (c *Core) Reconfigure(cfg Config) []Action {
-	cfg, _ = cfg.Normalize()
-	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
-		return nil
-	}
-	if c.cfg.TwoNode != cfg.TwoNode {
-		if c.cfg.WaitForAll != cfg.WaitForAll {
-			c.cfg.WaitForAll = cfg.WaitForAll
-			c.wfa = false
-		}
-		c.cfg.TwoNode = cfg.TwoNode
-	}
-	if c.cfg.Device != cfg.Device {
-		c.cfg.Device = cfg.Device
-		c.device = initialDeviceFlags(cfg.Device)
-	}
-	c.full = cfg.ExpectedVotes
-	self := c.nodes[c.cfg.Self]
-	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes
-	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
-	c.settling = true
-	out := []Action{&Tell{}}
-	if changed {
-		return append(out, c.SetExpected(cfg.ExpectedVotes)...)
-	}
-	return c.recalculate(out, false)
 }

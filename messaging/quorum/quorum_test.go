@@ -29,6 +29,11 @@ func newTestCluster() *testCluster {
 }
 
 func (b *testCluster) installView(ids []messaging.NodeID) map[messaging.NodeID][]Action {
+	return b.finishRounds(ids, b.synchronize(ids, ids))
+}
+
+// synchronize forms a ring, and delivers its sync messages to the given receivers.
+func (b *testCluster) synchronize(ids, receivers []messaging.NodeID) map[messaging.NodeID][]Action {
 	infos, seq := map[messaging.NodeID]Info{}, uint64(0)
 	for _, id := range ids {
 		infos[id] = b.cores[id].Info()
@@ -37,23 +42,64 @@ func (b *testCluster) installView(ids []messaging.NodeID) map[messaging.NodeID][
 	out := map[messaging.NodeID][]Action{}
 	for _, id := range ids {
 		b.views[id], b.rings[id] = ids, seq
-		out[id] = b.cores[id].Synced(seq, ids, infos)
+		if slices.Contains(receivers, id) {
+			out[id] = b.cores[id].Synced(seq, ids, infos)
+		}
 	}
 	return out
 }
 
-// deliverTells executes Tell actions by passing the node's Info to all members of its
-// partition.
-func (b *testCluster) deliverTells(id messaging.NodeID, as []Action) []Action {
-	for _, a := range as {
-		if _, ok := a.(*Tell); ok {
-			in := b.cores[id].Info()
-			for _, m := range b.views[id] {
-				as = append(as, b.cores[m].Update(id, in)...)
+// finishRounds delivers all proposals and confirmations, and returns the other actions.
+func (b *testCluster) finishRounds(ids []messaging.NodeID, actions map[messaging.NodeID][]Action) map[messaging.NodeID][]Action {
+	return b.runRounds(ids, actions, func() []messaging.NodeID { return ids })
+}
+
+// runRounds is like finishRounds, but calls a function to get the receivers of each message.
+func (b *testCluster) runRounds(ids []messaging.NodeID, actions map[messaging.NodeID][]Action, receivers func() []messaging.NodeID) map[messaging.NodeID][]Action {
+	type message struct {
+		from   messaging.NodeID
+		action Action
+	}
+	var queue []message
+	others := map[messaging.NodeID][]Action{}
+	submit := func(from messaging.NodeID, as []Action) {
+		for _, a := range as {
+			switch a.(type) {
+			case *Propose, *Confirm:
+				queue = append(queue, message{from, a})
+			default:
+				others[from] = append(others[from], a)
 			}
 		}
 	}
-	return as
+	for _, id := range ids {
+		submit(id, actions[id])
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		for _, id := range receivers() {
+			switch a := queue[0].action.(type) {
+			case *Propose:
+				submit(id, b.cores[id].Proposed(queue[0].from, a.Rule))
+			case *Confirm:
+				submit(id, b.cores[id].Confirmed(queue[0].from, a.ID))
+			}
+		}
+	}
+	return others
+}
+
+// deliverTells executes Tell actions by passing the node's Info to all members of its
+// partition.
+func (b *testCluster) deliverTells(id messaging.NodeID, as []Action) {
+	for _, a := range as {
+		if _, ok := a.(*Tell); ok {
+			in, replies := b.cores[id].Info(), map[messaging.NodeID][]Action{}
+			for _, m := range b.views[id] {
+				replies[m] = b.cores[m].Update(id, in)
+			}
+			b.finishRounds(b.views[id], replies)
+		}
+	}
 }
 
 // TestVotequorum runs the scripts in testdata/votequorum. "init N [option…]" creates
@@ -185,7 +231,7 @@ func runStep(t *testing.T, s *strings.Builder, b *testCluster, cfg Config, f []s
 		for _, id := range nodes {
 			acts[id] = step(b.cores[id])
 		}
-		show(s, b, nodes, acts)
+		show(s, b, nodes, b.finishRounds(nodes, acts))
 	}
 	checked := func(nodes []messaging.NodeID, err error, step func(*Core) []Action) {
 		if err != nil {
@@ -216,6 +262,7 @@ func runStep(t *testing.T, s *strings.Builder, b *testCluster, cfg Config, f []s
 			c.Self = id
 			out[id] = b.cores[id].Reconfigure(c)
 		}
+		out = b.finishRounds(nums, out)
 		for _, id := range nums {
 			b.deliverTells(id, out[id])
 		}
@@ -331,11 +378,12 @@ func arbitrate(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeI
 // window, or a valid request to change the expected votes.
 func applyRandomChange(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) (raised bool) {
 	p := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "where")]
-	first := b.cores[p[0]]
+	first, actions := b.cores[p[0]], map[messaging.NodeID][]Action{}
+	defer b.finishRounds(p, actions)
 	switch {
 	case cfg.LastManStanding:
 		for _, id := range p {
-			b.cores[id].WindowExpired()
+			actions[id] = b.cores[id].WindowExpired()
 		}
 	case cfg.Device.Name == "" && first.Result().Quorate && rapid.Bool().Draw(t, "administrator"):
 		v := uint32(rapid.IntRange(1, 9).Draw(t, "expected votes"))
@@ -346,7 +394,7 @@ func applyRandomChange(t *rapid.T, b *testCluster, cfg Config, parts [][]messagi
 			if err := b.cores[id].CheckExpected(v); err != nil {
 				t.Fatalf("node %d refuses what node %d accepts: %v", id, p[0], err)
 			}
-			b.cores[id].SetExpected(v)
+			actions[id] = b.cores[id].SetExpected(v)
 		}
 		return v > cfg.ExpectedVotes
 	}

@@ -408,9 +408,11 @@ func (d *device) onVote(v *qdevice.Vote) {
 			b.act(b.core.DeviceLost())
 		}
 	})
+	if !v.Cast && b.ring != b.n.ring && (b.core.DeviceDecides(b.n.membs) || b.core.DeviceDecides(b.members)) {
+		d.denied = true
+	}
 	if b.holding {
 		b.core.DeviceAnswered(v.Cast)
-		d.denied = d.denied || d.needs && !v.Cast
 		d.needs = false
 		b.n.c.quorumCheck.checkQuorateViews(b)
 		b.runGroupActions(b.releaseSync())

@@ -43,10 +43,7 @@ var plans = map[string]plan{
 	"each half has the tie breaker":                       {kind: "auto_tie_breaker"},
 	"the tie breaker is always the lowest":                {kind: "auto_tie_breaker"},
 	"the last of the list decides":                        {kind: "auto_tie_breaker"},
-	"each node uses its own tie breaker":                  {kind: "auto_tie_breaker"},
-	"any node counts toward lowered votes":                {kind: "last_man_standing"},
 	"the window lowers nothing":                           {kind: "last_man_standing"},
-	"half of the electorate wins without the tie breaker": {kind: "last_man_standing auto_tie_breaker"},
 	"downscaling goes below what is configured":           {kind: "allow_downscale"},
 	"a clean leave lowers nothing":                        {kind: "allow_downscale"},
 	"nothing is tracked":                                  {kind: "expected_votes_tracking"},
@@ -60,7 +57,6 @@ var plans = map[string]plan{
 	"a vote lasts too long":                               {kind: "device lms"},
 	"all changes wait for the device":                     {kind: "device ffsplit"},
 	"a request may cause a loss of quorum":                {kind: "administrator raise"},
-	"a newcomer uses its own expected votes":              {kind: "administrator lower"},
 	"leases of lost nodes are not waited for":             {kind: "plain+lease"},
 	"a lease runs from the last token":                    {kind: "plain+lease"},
 	"an intermediate ring ends the lease wait":            {pkg: "../../messaging/quorum"},
@@ -74,6 +70,9 @@ const defaultTests = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 
 // diskVoteTest selects the simulation of nodes that share a quorum disk.
 const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
+
+// interruptionTest selects the test that interrupts changes of the quorum rule.
+const interruptionTest = "^TestInterruptedChangesNeverLeaveTwoQuorums$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -137,15 +136,18 @@ var mutants = []mutant{
 	{"a silent device stalls synchronization", "engine/device.go", "if a.needsDevice && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
 	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false {", "two_node", ""},
 	{"wait_for_all has no effect", "quorum/memory.go", "c.wfa = c.cfg.WaitForAll && waits", "c.wfa = false", "wait for all", ""},
-	{"each half has the tie breaker", "quorum/memory.go", "c.tie != 0 && slices.Contains(c.members, c.tie)", "c.tie != 0", "one quorate side", ""},
-	{"the tie breaker is always the lowest", "quorum/memory.go", "return slices.Max(c.members)", "return slices.Min(c.members)", "auto_tie_breaker", ""},
-	{"the last of the list decides", "quorum/memory.go", "for _, id := range c.cfg.TieBreakers {", "for _, id := range slices.Backward(c.cfg.TieBreakers) {", "auto_tie_breaker", ""},
-	{"each node uses its own tie breaker", "quorum/memory.go", "	c.tie = latest.Tie\n", "	c.tie = c.tieNode\n", "", ""},
-	{"any node counts toward lowered votes", "quorum/memory.go", "return e.base == 0 || ", "return true || ", "one quorate side", ""},
-	{"the window lowers nothing", "quorum/quorum.go", "if !c.quorate || !c.cfg.LastManStanding {", "if true {", "last_man_standing", ""},
-	{"half of the electorate wins without the tie breaker", "quorum/memory.go", "2*e.votes == e.expected && tieHere", "2*e.votes == e.expected", "one quorate side", ""},
-	{"downscaling goes below what is configured", "quorum/count.go", "high = max(high, c.barrier)", "_ = c.barrier", "expected votes are kept", ""},
-	{"a clean leave lowers nothing", "quorum/quorum.go", "if !c.cfg.AllowDownscale || len(ids) == 0 {", "if true {", "allow_downscale", ""},
+	{"each half has the tie breaker", "quorum/rule.go", " && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()", "", "auto_tie_breaker", ""},
+	{"the tie breaker is always the lowest", "quorum/rule.go", "return slices.Max(c.members)", "return slices.Min(c.members)", "auto_tie_breaker", ""},
+	{"the last of the list decides", "quorum/rule.go", "for _, id := range c.cfg.TieBreakers {", "for _, id := range slices.Backward(c.cfg.TieBreakers) {", "auto_tie_breaker", ""},
+	{"each node uses its own rule", "quorum/memory.go", "c.rule, c.next = newerRule(c.rule, m.Rule), newerRule(c.next, m.Next)", "_ = m.Rule", "", interruptionTest},
+	{"an unfinished proposal is ignored", "quorum/rule.go", " && c.satisfies(c.next, informedOnly)", "", "", interruptionTest},
+	{"one confirmation is enough", "quorum/round.go", "	if len(c.round.unconfirmed) > 0 {\n		return nil", "	if false {\n		return nil", "", interruptionTest},
+	{"restarted nodes count toward lowered votes", "quorum/quorum.go", "c.isAccepted(c.canShrink() && c.cfg.WaitForAll)", "c.isAccepted(false)", "", interruptionTest},
+	{"any node counts toward lowered votes", "quorum/rule.go", "if len(r.Voters) > 0 {", "if false {", "", interruptionTest},
+	{"the window lowers nothing", "quorum/round.go", "if !c.quorate || !c.cfg.LastManStanding {", "if true {", "last_man_standing", ""},
+	{"half of the electorate wins without the tie breaker", "quorum/rule.go", "2*informed == expected && c.hasTieBreaker(r)", "2*informed == expected", "", interruptionTest},
+	{"downscaling goes below what is configured", "quorum/round.go", "want = max(want, c.barrier); want", "want", "allow_downscale", ""},
+	{"a clean leave lowers nothing", "quorum/round.go", "if !c.cfg.AllowDownscale || !c.quorate {", "if true {", "allow_downscale", ""},
 	{"nothing is tracked", "quorum/count.go", "if c.cfg.Tracking && high > c.tracked {", "if false {", "expected_votes_tracking", ""},
 	{"the device's vote outlives its ring", "quorum/quorum.go", "	c.device &^= FlagDeviceCast\n	c.between = true", "	c.between = true", "one side has the device's vote", ""},
 	{"a vote for the next ring counts in the previous one", "quorum/quorum.go", "	if c.between && gained {", "	if false && gained {", "one quorate side", ""},
@@ -156,8 +158,7 @@ var mutants = []mutant{
 	{"lms picks no winner", "qnetd/decide.go", "		best = lastManStanding(k, parts)\n", "		_ = lastManStanding(k, parts)\n", "the device decides", ""},
 	{"a vote lasts too long", "qdevice/api.go", "const LeaseFactor = 1.25", "const LeaseFactor = 4.25", "one side has the device's vote", ""},
 	{"all changes wait for the device", "quorum/quorum.go", "return votes < need && (c.cfg.Device.MasterWins || votes+c.cfg.Device.Votes >= need)", "return votes+need > 0", "only a decisive device is waited for", ""},
-	{"a request may cause a loss of quorum", "quorum/quorum.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {", "if false {", "requests keep quorum", ""},
-	{"a newcomer uses its own expected votes", "quorum/memory.go", "max(c.full, c.inside.expected)", "max(c.full, c.cfg.ExpectedVotes)", "members agree on quorum", ""},
+	{"a request may cause a loss of quorum", "quorum/requests.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {", "if false {", "requests keep quorum", ""},
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
 	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangesDoNotShortenLeaseWait$"},
@@ -201,6 +202,9 @@ func (m *mutant) test(t *testing.T) {
 	p := plans[m.name]
 	if strings.HasPrefix(m.file, "qdevice/disk/") {
 		p.pkg = "../../messaging/qdevice/disk"
+	}
+	if m.run == interruptionTest {
+		p.pkg = "../../messaging/quorum"
 	}
 	bin := testkit.Plant(t, cmp.Or(p.pkg, "."), filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
 	run := exec.CommandContext(t.Context(), bin, "-test.run", cmp.Or(m.run, defaultTests), "-test.timeout", "20m")

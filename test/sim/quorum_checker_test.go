@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/messaging/qnet"
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
@@ -65,10 +64,8 @@ func (k *quorumChecker) checkFirstCount(b *voteState, words map[messaging.NodeID
 	if o.cfg.TwoNode && len(b.members) == 1 && known {
 		check.expect("two_node", r.Quorate, "node %d lost quorum when it was left alone on ring %v", b.n.id, b.ring)
 	}
-	if o.cfg.AutoTieBreaker && !r.WaitForAll && !o.cfg.LastManStanding && known && 2*len(b.members) == len(k.c.nodes) {
-		tie := o.tieBreakerOf(k.quorate[last])
-		check.expect("auto_tie_breaker", r.Quorate == slices.Contains(b.members, tie), "node %d: quorate=%v on ring %v of %v, the tie breaker of ring %v of %v is %d",
-			b.n.id, r.Quorate, b.ring, b.members, last, k.quorate[last], tie)
+	if o.cfg.AutoTieBreaker && !o.cfg.LastManStanding && 2*len(b.members) == len(k.c.nodes) {
+		k.checkTie(b, words)
 	}
 	if o.cfg.Tracking && !o.cfg.AllowDownscale && !k.votesChanged {
 		check.expect("expected_votes_tracking", r.ExpectedVotes >= b.tracked, "node %d expects %d votes, %d were tracked", b.n.id, r.ExpectedVotes, b.tracked)
@@ -114,21 +111,46 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// checkDownscale checks that allow_downscale lowers the expected votes after members have left
-// cleanly.
-func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
-	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.votesChanged {
-		return
+// checkTie checks a ring with exactly half of the nodes. It may be quorate only with the tie breaker
+// of the latest rule. It must be quorate if it also has that of an unfinished proposal, unless a
+// member has restarted or wait_for_all applies.
+func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPayload) {
+	m, informed, waits := b.core.Info().Memory, true, false
+	for _, id := range b.members {
+		in := words[id].Info
+		informed, waits = informed && in.Memory.Informed, waits || in.Flags&quorum.FlagWaitForAll != 0
 	}
-	r := b.core.Result()
-	want := max(uint32(len(r.Nodes)), k.o.cfg.ExpectedVotes)
-	k.c.check.expect("allow_downscale", r.ExpectedVotes == want, "node %d expects %d votes after %v left, was %d: want %d", b.n.id, r.ExpectedVotes, clean, before.ExpectedVotes, want)
+	wins := informed && slices.Contains(b.members, m.Rule.Tie) && (m.Next.Expected == 0 || slices.Contains(b.members, m.Next.Tie))
+	quorate := b.core.Result().Quorate
+	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkWindowEnd checks the votes at the end of the last_man_standing window.
-func (k *quorumChecker) checkWindowEnd(b *voteState) {
-	r := b.core.Result()
-	if r.Quorate && !k.votesChanged {
+// checkDownscale checks that allow_downscale wants the expected votes lowered after members have
+// left a quorate ring cleanly, and only then.
+func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
+	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
+	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
+		return
+	}
+	want := uint32(0)
+	if before.Quorate && before.ExpectedVotes > k.o.cfg.ExpectedVotes {
+		want = k.o.cfg.ExpectedVotes // the cluster has at most one node more than that
+	}
+	got := b.core.Info().Memory.Target
+	k.c.check.expect("allow_downscale", got == want, "node %d wants %d expected votes after %v left, has %d: want %d", b.n.id, got, clean, before.ExpectedVotes, want)
+}
+
+// checkRuleInEffect checks a node that has been in the same ring for a long time. If it is quorate,
+// the tie breaker and the expected votes must suit that ring.
+func (k *quorumChecker) checkRuleInEffect(b *voteState) {
+	r, m := b.core.Result(), b.core.Info().Memory
+	if !r.Quorate || k.votesChanged {
+		return
+	}
+	if k.o.cfg.AutoTieBreaker {
+		k.c.check.expect("auto_tie_breaker", m.Rule.Tie == k.o.tieBreakerOf(b.members), "node %d has %+v on ring %v of %v", b.n.id, m, b.ring, b.members)
+	}
+	if k.o.cfg.LastManStanding && b.windowRing == b.ring {
 		k.c.check.expect("last_man_standing", int(r.ExpectedVotes) == len(r.Nodes), "node %d expects %d votes on ring %v of %v after the window", b.n.id, r.ExpectedVotes, b.ring, b.members)
 	}
 }
@@ -206,21 +228,17 @@ func (k *quorumChecker) isSuperseded(v *voteState) bool {
 	return false
 }
 
-// checkSingleDeviceVote checks that only one ring has the quorum device's vote. There is
-// one exception: with the lms algorithm and wait_for_all, two rings that share a node may
-// both have the vote. This is because a node that is disconnected from the server keeps
-// the vote until it learns of the next ring.
+// checkSingleDeviceVote checks that only one ring has the quorum device's vote.
 func (k *quorumChecker) checkSingleDeviceVote(b *voteState) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return
 	}
-	keeps := k.o.algorithm == qnet.LMS && k.o.cfg.WaitForAll
 	for _, n := range k.c.nodes {
 		if n == b.n || !n.host.Up() || n.host.Paused() || n.resuming || n.groups == nil || b.n.resuming {
 			continue
 		}
 		v := n.groups.votes
-		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring || keeps && !areDisjoint(n.membs, b.n.membs), "node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
+		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring, "node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
 	}
 }
 
@@ -232,6 +250,7 @@ func (k *quorumChecker) checkPartitions(sides [][]*node) {
 		some := false
 		for _, n := range side {
 			some = some || n.groups.votes.isQuorate()
+			k.checkRuleInEffect(n.groups.votes)
 		}
 		if some {
 			quorate++

@@ -41,6 +41,7 @@ type voteState struct {
 	moving      bool             // the transitional configuration has been delivered
 	wasQuorate  bool             // whether the node was quorate at the last check
 	quorateRing messaging.RingID
+	windowRing  messaging.RingID // the last ring in which the last_man_standing window ended
 }
 
 // An operation is a change to the votes, which is multicast in total order.
@@ -50,6 +51,7 @@ type operation struct {
 	Value uint32
 	Ring  uint64
 	Info  *quorum.Info
+	Rule  *quorum.Rule
 }
 
 func newVoteState(n *node, g *groups) *voteState {
@@ -83,6 +85,10 @@ func (b *voteState) act(as []quorum.Action) {
 		case *quorum.Tell:
 			info := b.core.Info()
 			b.queueOperation(operation{Op: "info", Info: &info})
+		case *quorum.Propose:
+			b.queueOperation(operation{Op: "propose", Rule: &a.Rule})
+		case *quorum.Confirm:
+			b.queueOperation(operation{Op: "confirm", Rule: &quorum.Rule{ID: a.ID}})
 		case *quorum.Track:
 			b.n.tracked = a.Votes
 		}
@@ -233,8 +239,13 @@ func (b *voteState) onOperation(s *cpg.Service) {
 	case "window":
 		if op.Ring == b.n.ring.Seq {
 			as = b.core.WindowExpired()
-			k.checkWindowEnd(b)
+			b.windowRing = b.ring
 		}
+	case "propose":
+		as = b.core.Proposed(s.From, *op.Rule)
+	case "confirm":
+		as = b.core.Confirmed(s.From, op.Rule.ID)
+		k.checkQuorumKept(b, before, "node %d confirmed a rule", s.From)
 	}
 	b.ops++
 	if b.n.c.trace != nil {

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/internal/clock"
@@ -53,6 +54,7 @@ type Client struct {
 	events chan any
 	wake   chan struct{}
 	wg     sync.WaitGroup
+	expiry atomic.Int64 // the latest result of Core.VoteExpiry
 
 	mu      sync.Mutex
 	view    engine.ArbiterView // guarded by mu; the latest view
@@ -94,6 +96,10 @@ func (c *Client) Observe(v engine.ArbiterView) {
 	default:
 	}
 }
+
+// VoteExpired reports whether the server may have given this node's vote to another partition.
+// The result does not depend on the client's timers, which are late after a pause.
+func (c *Client) VoteExpired() bool { return int64(c.cfg.Clock.Now()) >= c.expiry.Load() }
 
 // Connection events that Run handles. Each carries its connection's generation.
 type (
@@ -236,7 +242,9 @@ func (c *Client) onMessage(ctx context.Context, ev read) {
 }
 
 func (c *Client) step(ctx context.Context, ev qdevice.Event) {
-	for _, a := range c.core.Step(c.cfg.Clock.Now(), ev) {
+	actions := c.core.Step(c.cfg.Clock.Now(), ev)
+	c.expiry.Store(int64(c.core.VoteExpiry()))
+	for _, a := range actions {
 		switch a := a.(type) {
 		case *qdevice.Vote:
 			c.vote = a

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,7 +39,16 @@ type testServer struct {
 	cancel context.CancelFunc
 	ended  chan error
 	socket string
+	paused atomic.Int64 // how far the clients' clocks have jumped ahead
 }
+
+// A jumpingClock imitates a pause: its time jumps ahead, and its timers have not fired yet.
+type jumpingClock struct {
+	clock.Clock
+	ahead *atomic.Int64
+}
+
+func (c jumpingClock) Now() time.Duration { return c.Clock.Now() + time.Duration(c.ahead.Load()) }
 
 func newTestServer(t *testing.T) *testServer {
 	t.Helper()
@@ -123,7 +133,7 @@ func (s *testServer) startCluster(nodes int, alg qnet.Algorithm, votes uint32, w
 		}
 		cl, err := New(Config{
 			Core: core, Addr: s.addr, Network: "tcp", TLS: func() (*tls.Config, error) { return cert.LoadNode(s.node) },
-			Timeout: 10 * time.Second, Checks: &heuristics.Runner{}, Clock: c.Clock, Log: c.Log,
+			Timeout: 10 * time.Second, Checks: &heuristics.Runner{}, Clock: jumpingClock{c.Clock, &s.paused}, Log: c.Log,
 		})
 		if err != nil {
 			s.t.Fatal(err)
@@ -262,6 +272,19 @@ func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	// Node 1 would win the tie, but it is dead.
 	l.Kill(1)
 	l.Await(2, true, 2)
+}
+
+func TestLoneNodeHasNoQuorumAfterLongPause(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	l := s.startCluster(2, qnet.FFSplit, 1, false)
+	awaitVotes(t, l, 3)
+	l.Stop(2)
+	l.Await(1, true, 1)
+	s.paused.Store(int64(time.Minute))
+	if quorumChecker(t, l)(1) {
+		t.Error("node 1 is quorate although the server may have moved its vote")
+	}
 }
 
 func TestLastManStandingKeepsQuorum(t *testing.T) {

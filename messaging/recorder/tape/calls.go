@@ -37,6 +37,8 @@ var methods = [...]method{
 	{"votes.DeviceLost", (*quorum.Core).DeviceLost},
 	{"votes.Unregister", (*quorum.Core).Unregister},
 	{"votes.Reconfigure", (*quorum.Core).Reconfigure},
+	{"votes.Proposed", (*quorum.Core).Proposed},
+	{"votes.Confirmed", (*quorum.Core).Confirmed},
 
 	{"lease.Token", (*quorum.Lease).Token},
 	{"lease.Part", (*quorum.Lease).Part},
@@ -174,6 +176,16 @@ func (v *Votes) Unregister() []quorum.Action {
 // Reconfigure calls [quorum.Core.Reconfigure] and records the call.
 func (v *Votes) Reconfigure(cfg quorum.Config) []quorum.Action {
 	return recordCall(v.t, v.t.now(), "votes.Reconfigure", func() []quorum.Action { return v.Core.Reconfigure(cfg) }, cfg)
+}
+
+// Proposed calls [quorum.Core.Proposed] and records the call.
+func (v *Votes) Proposed(from messaging.NodeID, r quorum.Rule) []quorum.Action {
+	return recordCall(v.t, v.t.now(), "votes.Proposed", func() []quorum.Action { return v.Core.Proposed(from, r) }, from, r)
+}
+
+// Confirmed calls [quorum.Core.Confirmed] and records the call.
+func (v *Votes) Confirmed(from messaging.NodeID, id quorum.RuleID) []quorum.Action {
+	return recordCall(v.t, v.t.now(), "votes.Confirmed", func() []quorum.Action { return v.Core.Confirmed(from, id) }, from, id)
 }
 
 // Lease wraps a [quorum.Lease] and records the calls that change it.

@@ -121,6 +121,9 @@ func makeRecording(t testing.TB, size, messages int) *testNode {
 func (l *testNode) makeAllCalls() {
 	v, ring, members := l.votes, l.ring.Ring(), []messaging.NodeID{1, 2}
 	v.Synced(ring.Seq, members, map[messaging.NodeID]quorum.Info{1: v.Info(), 2: {Votes: 1, Expected: 2}})
+	rule := quorum.Rule{ID: quorum.RuleID{Ring: ring.Seq, Step: 1}, Expected: 2, Voters: map[messaging.NodeID]uint32{1: 1, 2: 1}}
+	v.Proposed(1, rule)
+	v.Confirmed(1, rule.ID)
 	v.Left(members[1:])
 	v.Update(2, quorum.Info{Votes: 2})
 	v.WindowExpired()

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/internal/clock"
@@ -46,6 +47,7 @@ type Device struct {
 	orders chan []*disk.Write
 	wake   chan struct{}
 	wg     sync.WaitGroup
+	expiry atomic.Int64 // the latest result of Core.Deadline, or 0 if there is no deadline
 
 	mu     sync.Mutex
 	view   engine.ArbiterView // guarded by mu; the latest view
@@ -99,6 +101,10 @@ func (d *Device) Observe(v engine.ArbiterView) {
 	default:
 	}
 }
+
+// VoteExpired reports whether another partition may have taken over the disk. The result does not
+// depend on the device's timers, which are late after a pause.
+func (d *Device) VoteExpired() bool { return int64(d.cfg.Clock.Now()) >= d.expiry.Load() }
 
 // Run runs the device until ctx is done.
 func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
@@ -155,7 +161,10 @@ func (d *Device) onViewChange(ctx context.Context) {
 
 func (d *Device) step(ctx context.Context, ev disk.Event) {
 	var writes []*disk.Write
-	for _, a := range d.core.Step(d.cfg.Clock.Now(), ev) {
+	actions := d.core.Step(d.cfg.Clock.Now(), ev)
+	expiry, _ := d.core.Deadline()
+	d.expiry.Store(int64(expiry))
+	for _, a := range actions {
 		switch a := a.(type) {
 		case *disk.Write:
 			writes = append(writes, a)

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/quorum"
+)
+
+// An expiringArbiter is an [Arbiter] whose vote is valid for a limited time.
+type expiringArbiter interface {
+	// VoteExpired reports whether that time has passed. It is called from any goroutine, and must
+	// be right even if the process was paused and the arbiter has not run since.
+	VoteExpired() bool
+}
+
+// runArbiter runs the quorum device until the engine stops.
+func (e *Engine) runArbiter(ctx context.Context) {
+	e.arbitration.start = func() {
+		arbiter := e.cfg.Device.Arbiter
+		if arbiter == nil {
+			return
+		}
+		run, cancel := context.WithCancel(ctx)
+		e.arbitration.stop = cancel
+		e.notifyArbiter()
+		poll := func(ctx context.Context, ring messaging.RingID, cast bool) error {
+			return e.call(ctx, func() {
+				if run.Err() == nil { // a device that has been replaced has no vote
+					e.onDeviceVote(ring, cast)
+				}
+			})
+		}
+		e.wg.Go(func() {
+			defer cancel()
+			if err := arbiter.Run(run, poll); err != nil && run.Err() == nil {
+				e.cfg.Log.Error("the quorum device failed; its vote is ignored", "error", err)
+				_ = e.call(run, e.onDeviceTimeout) // fails only if the device or the engine has been stopped
+			}
+		})
+	}
+	e.arbitration.start()
+}
+
+// reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum
+// device. The old device's vote is withdrawn before that device stops, because another partition
+// can get the vote from then on.
+func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
+	if d.Key == e.cfg.Device.Key {
+		e.handleQuorumActions(e.votes.Reconfigure(q))
+		return
+	}
+	a := &e.arbitration
+	wasQuorate := e.votes.Result().Quorate
+	withdrawn := e.votes.DeviceLost()
+	e.handleQuorumActions(append(withdrawn, e.votes.Reconfigure(q)...))
+	if wasQuorate && !e.votes.Result().Quorate && d.Arbiter != nil {
+		e.cfg.Log.Warn("the reload restarts the quorum device; this partition has no quorum until the device votes again")
+	}
+	if a.stop != nil {
+		a.stop()
+		a.stop = nil
+	}
+	e.cfg.Device = d
+	if a.start != nil {
+		a.start()
+	}
+	e.cfg.Log.Info("arbitration device changed", "present", d.Arbiter != nil)
+}
+
+// onDeviceVote applies the device's vote.
+func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
+	if ring != e.ring {
+		return
+	}
+	a := &e.arbitration
+	if a.device != nil {
+		a.device.Stop()
+	}
+	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.onDeviceTimeout) })
+	if !cast {
+		e.denyPreviousView()
+	}
+	if a.holding {
+		e.votes.DeviceAnswered(cast) // votes are not counted until all sync messages have arrived
+		a.needsDevice = false
+		e.publishView()
+		e.releaseSync()
+		return
+	}
+	e.handleQuorumActions(e.votes.Poll(cast))
+}
+
+// denyPreviousView takes quorum from the previous ring's view, which stays in effect during a
+// synchronization. It is called when this node does not have the device's vote, and has an effect
+// if either ring depends on that vote.
+func (e *Engine) denyPreviousView() {
+	if e.countedRing != e.ring && (e.votes.DeviceDecides(e.ringSet) || e.votes.DeviceDecides(e.countedSet)) {
+		e.arbitration.denied = true
+	}
+}
+
+func (e *Engine) onDeviceTimeout() {
+	if !e.votes.DeviceAlive() {
+		return
+	}
+	e.cfg.Log.Warn("the quorum device is not responding; its vote is ignored", "for", e.cfg.Device.Timeout)
+	e.handleQuorumActions(e.votes.DeviceLost())
+}
+
+// trackDecisiveVote records whether the published view depends on a vote that can
+// expire. During a synchronization, the answer for the previous view still applies.
+func (e *Engine) trackDecisiveVote(r quorum.Result) {
+	if e.countedRing != e.ring {
+		return
+	}
+	arbiter, expires := e.cfg.Device.Arbiter.(expiringArbiter)
+	if expires && r.DeviceCast && e.votes.DeviceDecides(e.countedSet) {
+		e.arbitration.decisive.Store(&arbiter)
+	} else {
+		e.arbitration.decisive.Store(nil)
+	}
+}
+
+// hasDecisiveVoteExpired reports whether the view depends on a vote that has expired. It does not
+// need the engine's lock.
+func (e *Engine) hasDecisiveVoteExpired() bool {
+	arbiter := e.arbitration.decisive.Load()
+	return arbiter != nil && (*arbiter).VoteExpired()
+}

@@ -1,0 +1,332 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conf"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/qdevice"
+	"github.com/quorate/quorate/messaging/qnet"
+	"github.com/quorate/quorate/messaging/qnetd"
+	"github.com/quorate/quorate/messaging/transport"
+)
+
+// A witness connects the state machines of the arbitration server and its clients in memory.
+type witness struct {
+	mu     sync.Mutex
+	began  time.Time
+	core   *qnetd.Core
+	last   qnetd.Client
+	inbox  map[qnetd.Client][]qdevice.Event
+	silent map[messaging.NodeID]bool // nodes whose path to the server drops everything
+}
+
+func newWitness() *witness {
+	return &witness{
+		began: time.Now(), core: qnetd.New(qnetd.Config{TLS: qnet.TLSUnsupported}, 0),
+		inbox: map[qnetd.Client][]qdevice.Event{}, silent: map[messaging.NodeID]bool{},
+	}
+}
+
+func (w *witness) cut(ids ...messaging.NodeID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, id := range ids {
+		w.silent[id] = true
+	}
+}
+
+// step passes an event from a node to the server, unless the node is cut off.
+func (w *witness) step(from messaging.NodeID, ev qnetd.Event) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.silent[from] {
+		return
+	}
+	if o, ok := ev.(*qnetd.Opened); ok {
+		w.inbox[o.Client] = []qdevice.Event{&qdevice.Connected{}}
+	}
+	for _, a := range w.core.Step(time.Since(w.began), ev) {
+		switch a := a.(type) {
+		case *qnetd.Send:
+			w.inbox[a.Client] = append(w.inbox[a.Client], &qdevice.Received{Message: a.Message})
+		case *qnetd.Close:
+			w.inbox[a.Client] = append(w.inbox[a.Client], &qdevice.Disconnected{Reason: a.Reason})
+		}
+	}
+}
+
+// attach gives a node a client that uses the lms algorithm and the default timers.
+func (w *witness) attach(c *engine.Config) {
+	cfg := qdevice.Config{
+		Node: uint32(c.Self), Cluster: "lab", Algorithm: qnet.LMS, TieBreaker: qnet.TieBreaker{Mode: qnet.Lowest},
+		TLS: qnet.TLSUnsupported, Connect: 8 * time.Second, Heartbeat: 2 * time.Second,
+	}
+	for _, n := range c.Nodes {
+		cfg.Nodes = append(cfg.Nodes, uint32(n.ID))
+	}
+	c.Device.Arbiter = &witnessClient{w: w, id: c.Self, core: qdevice.New(cfg)}
+}
+
+// A witnessClient drives a client's state machine as package qdevice/client does.
+type witnessClient struct {
+	w    *witness
+	id   messaging.NodeID
+	core *qdevice.Core
+	conn qnetd.Client
+	view atomic.Pointer[engine.ArbiterView]
+	seen engine.ArbiterView
+}
+
+func (c *witnessClient) Observe(v engine.ArbiterView)   { c.view.Store(&v) }
+func (c *witnessClient) Entries() []messaging.CmapEntry { return nil }
+
+// events returns the changes of the view and the server's messages since the last call.
+func (c *witnessClient) events() (out []qdevice.Event) {
+	if v := c.view.Load(); v != nil && v.Ring.Seq != 0 {
+		var members []uint32
+		for _, id := range v.Members {
+			members = append(members, uint32(id))
+		}
+		out = append(out, &qdevice.Ring{ID: qnet.RingID{Node: uint32(v.Ring.Rep), Seq: v.Ring.Seq}, Members: members})
+		if v.Ring != c.seen.Ring || v.Quorate != c.seen.Quorate {
+			out = append(out, &qdevice.Quorum{Quorate: v.Quorate, WaitForAll: v.WaitForAll, Members: members})
+		}
+		c.seen = *v
+	}
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	if !c.w.silent[c.id] {
+		out = append(out, c.w.inbox[c.conn]...)
+	}
+	delete(c.w.inbox, c.conn)
+	return append(out, &qdevice.Ticked{})
+}
+
+func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
+	var vote *qdevice.Vote
+	give := func() {
+		if vote != nil {
+			_ = poll(ctx, messaging.RingID{Rep: messaging.NodeID(vote.Ring.Node), Seq: vote.Ring.Seq}, vote.Cast)
+		}
+	}
+	tick, again := time.NewTicker(20*time.Millisecond), time.NewTicker(conf.DefaultDeviceTimeout/2)
+	defer tick.Stop()
+	defer again.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			c.w.step(c.id, &qnetd.Closed{Client: c.conn, Orderly: true})
+			return nil
+		case <-again.C:
+			give()
+		case <-tick.C:
+		}
+		c.w.step(0, &qnetd.Ticked{})
+		for _, ev := range c.events() {
+			for _, a := range c.core.Step(time.Since(c.w.began), ev) {
+				switch a := a.(type) {
+				case *qdevice.Vote:
+					vote = a
+					give()
+				case *qdevice.Dial:
+					c.w.mu.Lock()
+					c.w.last++
+					c.conn = c.w.last
+					c.w.mu.Unlock()
+					c.w.step(c.id, &qnetd.Opened{Client: c.conn})
+				case *qdevice.Send:
+					c.w.step(c.id, &qnetd.Received{Client: c.conn, Message: a.Message})
+				case *qdevice.HangUp:
+					c.w.step(c.id, &qnetd.Closed{Client: c.conn, Orderly: true})
+				}
+			}
+		}
+	}
+}
+
+const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
+
+// Two nodes split, and the server votes for node 1. Node 1 then loses the server and must
+// drop the vote. The server moves the vote to node 2, which is still waiting for the lease and
+// has therefore not begun to wait for all nodes.
+func TestNodeThatLosesTheServerDropsItsVote(t *testing.T) {
+	withControl(t, func(t *testing.T, lease bool) {
+		options := "wait_for_all: 1\n"
+		if lease {
+			options += "lease: 6000\n"
+		}
+		w := newWitness()
+		l := votingLab(t, 2, options+lmsDevice, w.attach)
+		splitInto(l, side{1}, side{2})
+		time.Sleep(2 * time.Second)
+		w.cut(1)
+		requireOneQuorateSide(t, l, side{1}, side{2})
+	})
+}
+
+// Node 2 is shut down, and node 1 has quorum with the server's vote. A reload changes a
+// setting of the device and so replaces the device's client.
+func TestQuorumReturnsAfterReloadRestartsTheDevice(t *testing.T) {
+	withControl(t, func(t *testing.T, replaced bool) {
+		w := newWitness()
+		l := votingLab(t, 2, "wait_for_all: 1\n"+lmsDevice, func(c *engine.Config) {
+			w.attach(c)
+			c.Device.Key = "old"
+			onReload(c, func(next *engine.Config) {
+				w.attach(next)
+				if replaced {
+					next.Device.Key = "new"
+				}
+			})
+		})
+		l.Stop(2)
+		l.Await(1, true, 1)
+		time.Sleep(5 * time.Second)
+		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		s, err := l.Nodes[1].Bus.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := s.View; !v.Quorate {
+			t.Errorf("a minute after the reload, node 1 has %d of %d votes and no quorum", v.TotalVotes, v.ExpectedVotes)
+		}
+	})
+}
+
+// onReload lets a node reload its configuration with the given changes.
+func onReload(c *engine.Config, change func(*engine.Config)) {
+	next := *c
+	c.Read = func(context.Context) (*engine.Draft, error) {
+		change(&next)
+		bind := netip.AddrPortFrom(next.Links[0].Local, next.Links[0].Port)
+		return &engine.Draft{
+			Config: next, Wire: []transport.LinkConfig{{Bind: bind}}, Publish: func() error { return nil },
+			Compare: func(messaging.NodeID, []byte) []string { return nil },
+		}, nil
+	}
+}
+
+// A scriptedArbiter is a fake quorum device that votes, and whose vote expires, when the test says so.
+type scriptedArbiter struct {
+	view    atomic.Pointer[engine.ArbiterView]
+	poll    atomic.Pointer[engine.Poll]
+	expired atomic.Bool
+}
+
+func (a *scriptedArbiter) Observe(v engine.ArbiterView)   { a.view.Store(&v) }
+func (a *scriptedArbiter) Entries() []messaging.CmapEntry { return nil }
+func (a *scriptedArbiter) VoteExpired() bool              { return a.expired.Load() }
+func (a *scriptedArbiter) Run(ctx context.Context, poll engine.Poll) error {
+	a.poll.Store(&poll)
+	<-ctx.Done()
+	return nil
+}
+
+func (a *scriptedArbiter) vote(t *testing.T, cast bool) {
+	t.Helper()
+	if err := (*a.poll.Load())(t.Context(), a.view.Load().Ring, cast); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// scriptedLab starts two nodes that both have the device's vote, and returns node 1's device. A
+// reload replaces that device with one that never votes.
+func scriptedLab(t *testing.T, options string) (*conformance.Lab, *scriptedArbiter) {
+	t.Helper()
+	devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}}
+	l := votingLab(t, 2, options+lmsDevice, func(c *engine.Config) {
+		c.Device.Arbiter, c.Device.Key, c.Device.Timeout = devices[c.Self], "old", time.Hour
+		onReload(c, func(next *engine.Config) { next.Device.Arbiter, next.Device.Key = &scriptedArbiter{}, "new" })
+	})
+	devices[1].vote(t, true)
+	devices[2].vote(t, true)
+	return l, devices[1]
+}
+
+// leaveWithTheVote stops node 2, and gives node 1 the device's vote.
+func leaveWithTheVote(t *testing.T, l *conformance.Lab, device *scriptedArbiter) {
+	t.Helper()
+	l.Stop(2)
+	time.Sleep(time.Second)
+	device.vote(t, true)
+	l.Await(1, true, 1)
+}
+
+func isQuorate(t *testing.T, l *conformance.Lab, id messaging.NodeID) bool {
+	t.Helper()
+	s, err := l.Nodes[id].Bus.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.View.Quorate
+}
+
+// Nothing renews the vote of a device that a reload has stopped, so another partition can get it.
+func TestReplacedDeviceHasNoVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, device := scriptedLab(t, "")
+		leaveWithTheVote(t, l, device)
+		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if isQuorate(t, l, 1) {
+			t.Error("node 1 keeps the vote of the old device")
+		}
+		device.vote(t, true)
+		if isQuorate(t, l, 1) {
+			t.Error("node 1 accepts a late vote of the old device")
+		}
+	})
+}
+
+// After a pause, readers can run before the device has withdrawn its expired vote.
+func TestExpiredVoteGivesNoQuorumBeforeItIsWithdrawn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, device := scriptedLab(t, "")
+		device.expired.Store(true)
+		if !isQuorate(t, l, 1) {
+			t.Error("both nodes together need the device")
+		}
+		device.expired.Store(false)
+		leaveWithTheVote(t, l, device)
+		device.expired.Store(true)
+		if isQuorate(t, l, 1) {
+			t.Error("node 1 is quorate with an expired vote")
+		}
+		// A watch that has seen the expiry must also see a late renewal.
+		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
+		l.Await(1, true, 1)
+	})
+}
+
+// The server grants its vote and withdraws it again while node 1 waits for node 2's lease.
+func TestVoteWithdrawnDuringLeaseWaitEndsQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, device := scriptedLab(t, "lease: 20000\n")
+		splitInto(l, side{1}, side{2})
+		time.Sleep(5 * time.Second)
+		device.vote(t, true)
+		if !isQuorate(t, l, 1) {
+			t.Fatal("node 1 has lost quorum although it has the vote")
+		}
+		device.vote(t, false)
+		if isQuorate(t, l, 1) {
+			t.Error("node 1 keeps the quorum of the previous ring")
+		}
+	})
+}

@@ -1,0 +1,217 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conf"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/quorum"
+)
+
+// A side is the set of nodes on one side of a network split.
+type side = []messaging.NodeID
+
+// withControl runs a scenario on simulated time, first without its decisive ingredient and
+// then with it.
+func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
+	t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
+	t.Run("fault", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, true) }) })
+}
+
+// votingLab starts a cluster whose quorum settings are parsed from a corosync.conf with the
+// given lines in its quorum section.
+func votingLab(t *testing.T, count int, options string, tune func(*engine.Config)) *conformance.Lab {
+	t.Helper()
+	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nprovider: corosync_votequorum\n" + options + "\n}\nnodelist {\n"
+	for id := 1; id <= count; id++ {
+		text += fmt.Sprintf("node {\nnodeid: %d\nname: node%d\nring0_addr: 192.0.2.%d\n}\n", id, id, id)
+	}
+	file, err := conf.Read("corosync.conf", []byte(text+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, w := range file.Warnings {
+		t.Logf("warning: %s", w)
+	}
+	l := conformance.NewLab(t, count)
+	l.Tune = func(c *engine.Config) {
+		c.Quorum, c.Lease = file.Voting(c.Self), file.Quorum.Lease.Millis(0)
+		if d := file.Quorum.Device; d.Model != "" {
+			c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: file.DeviceVotes(), MasterWins: d.MasterWins}
+			c.Device.Timeout, c.Device.SyncTimeout = conf.DefaultDeviceTimeout, conf.DefaultDeviceSyncTimeout
+		}
+		if tune != nil {
+			tune(c)
+		}
+	}
+	l.StartAll()
+	t.Cleanup(l.StopAll)
+	l.AwaitWhole()
+	time.Sleep(5 * time.Second)
+	return l
+}
+
+// splitInto lets only nodes of the same side hear each other.
+func splitInto(l *conformance.Lab, sides ...side) {
+	where := map[netip.Addr]int{}
+	for i, s := range sides {
+		for _, id := range s {
+			where[conformance.AddrOf(id)] = i + 1
+		}
+	}
+	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return where[src] != where[dst] })
+}
+
+// requireOneQuorateSide waits for a minute, so that no timeout is pending. It then fails if
+// nodes on different sides report quorum.
+func requireOneQuorateSide(t *testing.T, l *conformance.Lab, sides ...side) {
+	t.Helper()
+	time.Sleep(time.Minute)
+	var quorate []side
+	for _, s := range sides {
+		status, err := l.Nodes[s[0]].Bus.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		v := status.View
+		var members side
+		for _, n := range v.Nodes {
+			if n.Member {
+				members = append(members, n.ID)
+			}
+		}
+		if !slices.Equal(members, s) {
+			t.Fatalf("the scenario went wrong: node %d has the members %v instead of %v", s[0], members, s)
+		}
+		t.Logf("%v: quorate %v with %d of %d votes", s, v.Quorate, v.TotalVotes, v.ExpectedVotes)
+		if v.Quorate {
+			quorate = append(quorate, s)
+		}
+	}
+	if len(quorate) > 1 {
+		t.Errorf("the partitions %v all have quorum", quorate)
+	}
+}
+
+// The parser says that two_node has no effect with more than two nodes.
+func TestTwoNodeHasNoEffectWithThreeNodes(t *testing.T) {
+	withControl(t, func(t *testing.T, twoNode bool) {
+		options := "wait_for_all: 1"
+		if twoNode {
+			options = "two_node: 1"
+		}
+		l := votingLab(t, 3, options, nil)
+		splitInto(l, side{1, 2}, side{3})
+		requireOneQuorateSide(t, l, side{1, 2}, side{3})
+	})
+}
+
+// Nodes 2, 3 and 4 lose node 1, which moves the tie breaker to node 2. The network changes
+// again before one of them has received the last sync message, and that node joins node 1.
+func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
+	withControl(t, func(t *testing.T, interrupted bool) {
+		var armed atomic.Pointer[conformance.Lab]
+		halves := make(chan []side, 1)
+		l := votingLab(t, 4, "auto_tie_breaker: 1", func(c *engine.Config) {
+			self := c.Self
+			c.Announce = func(a engine.Announcement) {
+				if a.Text != "Members[3]: 2 3 4" {
+					return
+				}
+				// The first node to count the votes is the sender of the last sync message,
+				// which has not left that node yet.
+				if l := armed.Swap(nil); l != nil {
+					sides := []side{{2, 3}, {1, 4}}
+					if self == 4 {
+						sides = []side{{2, 4}, {1, 3}}
+					}
+					if interrupted {
+						splitInto(l, sides...)
+					}
+					halves <- sides
+				}
+			}
+		})
+		armed.Store(l)
+		splitInto(l, side{1}, side{2, 3, 4})
+		sides := <-halves
+		if !interrupted {
+			time.Sleep(time.Second)
+			splitInto(l, sides...)
+		}
+		requireOneQuorateSide(t, l, sides...)
+	})
+}
+
+// Nodes 1, 2 and 3 of five are quorate. Node 3 moves to the side of nodes 4 and 5 just before
+// the last_man_standing window ends, so it misses the message that lowers the expected votes.
+func TestMissedLoweringDoesNotMakeTwoPartitionsQuorate(t *testing.T) {
+	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
+	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
+}
+
+func testMissedLowering(t *testing.T, option string) {
+	withControl(t, func(t *testing.T, missed bool) {
+		l := votingLab(t, 5, "last_man_standing: 1\n"+option, nil)
+		g, err := l.Nodes[1].Bus.Join(t.Context(), "g")
+		if err != nil {
+			t.Fatal(err)
+		}
+		splitInto(l, side{1, 2, 3}, side{4, 5})
+		l.Await(1, true, 1, 2, 3)
+		time.Sleep(quorum.DefaultWindow - 2*time.Millisecond)
+		// Node 1 is the last sender, so the idle token rests there.
+		if err := g.Multicast(t.Context(), []byte("x")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Millisecond)
+		if !missed {
+			time.Sleep(time.Second)
+		}
+		splitInto(l, side{1, 2}, side{3, 4, 5})
+		requireOneQuorateSide(t, l, side{1, 2}, side{3, 4, 5})
+	})
+}
+
+// A cluster that may shrink to three nodes has grown to seven. It splits, and a node of the
+// minority is shut down cleanly.
+func TestCleanLeaveDoesNotMakeAMinorityQuorate(t *testing.T) {
+	withControl(t, func(t *testing.T, clean bool) {
+		l := votingLab(t, 7, "allow_downscale: 1\nexpected_votes: 3\nwait_for_all: 0", nil)
+		splitInto(l, side{1, 2, 3, 4}, side{5, 6, 7})
+		l.Await(5, false, 5, 6, 7)
+		time.Sleep(5 * time.Second)
+		if !clean {
+			splitInto(l, side{1, 2, 3, 4}, side{5, 6}, side{7})
+		}
+		l.Stop(7)
+		requireOneQuorateSide(t, l, side{1, 2, 3, 4}, side{5, 6})
+	})
+}
+
+// The cluster shrinks from four nodes to one, and then all nodes return.
+func TestLastManStandingShrinksAndGrows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := votingLab(t, 4, "last_man_standing: 1\nauto_tie_breaker: 1", nil)
+		for id := messaging.NodeID(4); id > 1; id-- {
+			l.Stop(id)
+			l.Await(1, true, side{1, 2, 3}[:id-1]...)
+			time.Sleep(quorum.DefaultWindow + time.Second)
+		}
+		for id := messaging.NodeID(2); id <= 4; id++ {
+			l.Start(id)
+			l.AwaitWhole()
+		}
+	})
+}

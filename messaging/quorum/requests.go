@@ -1,0 +1,134 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quorum
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// Errors returned for administrators' requests.
+var (
+	// ErrVotes indicates that a requested number of votes is out of range, is lower than
+	// the votes that are present, or would make the partition lose quorum.
+	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
+)
+
+// CheckExpected returns an error if the expected votes cannot be set to v. It uses only
+// information from the total order, so all members give the same answer.
+func (c *Core) CheckExpected(v uint32) error {
+	total := c.orderedTotal()
+	if v < total || v == 0 {
+		return fmt.Errorf("%w: %d expected votes is less than the %d votes present", ErrVotes, v, total)
+	}
+	if v > MaxVotes {
+		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
+	}
+	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {
+		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
+	}
+	return nil
+}
+
+// SetExpected changes the expected votes. It must be called in the total order, so that
+// all members change them at the same point.
+func (c *Core) SetExpected(v uint32) []Action {
+	if v == 0 || v > MaxVotes {
+		return nil
+	}
+	return c.setExpected(nil, v)
+}
+
+// setExpected applies expected votes that an administrator has chosen. Lowering them, or setting
+// them to the votes present, overrides the rules for this membership, because that is how an
+// administrator declares that the absent nodes are down.
+func (c *Core) setExpected(out []Action, v uint32) []Action {
+	before := c.nodes[c.cfg.Self].info.Expected
+	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
+	if c.cfg.Tracking {
+		v = max(v, c.tracked)
+	}
+	c.setAllExpected(v)
+	present, _ := c.nodeVotes()
+	c.accepted = c.accepted || v < before || v <= present
+	out = c.recalculate(out)
+	if c.quorate && v < before && c.usesRules() && !c.rule.exists() {
+		c.rule = Rule{Expected: before} // applies to later memberships until all members have confirmed the change
+	}
+	return c.proposeIfNeeded(out)
+}
+
+// CheckVotes returns an error if a node cannot be given the requested number of votes.
+func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
+	n := c.nodes[id]
+	switch {
+	case n == nil:
+		return fmt.Errorf("%w: node %d was never seen", messaging.ErrNoNode, id)
+	case votes > MaxVotes:
+		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
+	}
+	total := c.orderedTotal()
+	if n.member {
+		total = total - n.info.Votes + votes
+	}
+	if need := max((c.highestExpected()+2)/2, (total+2)/2); need > total && !c.isTwoNodeActive() {
+		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d",
+			ErrVotes, votes, id, total, need)
+	}
+	return nil
+}
+
+// SetVotes changes the votes of one node. It must be called in the total order.
+func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
+	n := c.nodes[id]
+	if n == nil || votes > MaxVotes {
+		return nil
+	}
+	n.info.Votes = votes
+	if id == c.cfg.Self {
+		c.cfg.Votes = votes
+	}
+	if votes > 1 {
+		c.cfg.LastManStanding = false
+	}
+	c.accepted = true // the administrator may be making this partition quorate
+	return c.recalculate(nil)
+}
+
+// Reconfigure applies the options that can change at run time: the votes, the expected
+// votes, the quorum device, and two_node together with the wait_for_all that it implies.
+// It must be called in the total order.
+//
+// An administrator may have given nodes more votes than configured, which raises the
+// expected votes. In that case the expected votes drop again once the members have
+// announced their configured votes.
+func (c *Core) Reconfigure(cfg Config) []Action {
+	cfg, _ = cfg.Normalize()
+	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
+		return nil
+	}
+	if c.cfg.TwoNode != cfg.TwoNode {
+		if c.cfg.WaitForAll != cfg.WaitForAll {
+			c.cfg.WaitForAll = cfg.WaitForAll
+			c.wfa = false
+		}
+		c.cfg.TwoNode = cfg.TwoNode
+	}
+	if c.cfg.Device != cfg.Device {
+		c.cfg.Device = cfg.Device
+		c.device = initialDeviceFlags(cfg.Device)
+	}
+	c.full = cfg.ExpectedVotes
+	c.accepted = c.accepted || !c.usesRules()
+	self := c.nodes[c.cfg.Self]
+	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes
+	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
+	c.settling = true
+	out := []Action{&Tell{}}
+	if changed {
+		return c.setExpected(out, cfg.ExpectedVotes)
+	}
+	return c.recalculate(out)
+}

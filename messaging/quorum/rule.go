@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quorum
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A Rule says which partitions may be quorate. Two disjoint partitions never satisfy the same
+// rule. Rules are needed once the tie breaker or the expected votes can change, because nodes
+// that were away then count differently from those that took part in the change.
+//
+// The zero value means that there is no rule. A rule is never modified after it has been proposed.
+type Rule struct {
+	ID       RuleID
+	Expected uint32
+	// Tie is the node that decides between exact halves, or 0.
+	Tie messaging.NodeID
+	// Voters holds the nodes whose votes count, with their votes. The sum is at most Expected.
+	// If the map is empty, all nodes count.
+	Voters map[messaging.NodeID]uint32
+}
+
+// A RuleID identifies a proposal by its ring number and its position among that ring's
+// proposals. Ring numbers increase even across restarts, so IDs are ordered by age.
+type RuleID struct {
+	Ring uint64
+	Step uint32
+}
+
+func (id RuleID) compare(other RuleID) int {
+	return cmp.Or(cmp.Compare(id.Ring, other.Ring), cmp.Compare(id.Step, other.Step))
+}
+
+func (r Rule) exists() bool { return r.Expected > 0 }
+
+// hasSameTerms reports whether two rules are equal except for their IDs.
+func (r Rule) hasSameTerms(other Rule) bool {
+	return r.Expected == other.Expected && r.Tie == other.Tie && maps.Equal(r.Voters, other.Voters)
+}
+
+// newerRule returns the more recent of two rules, or the stricter one if their IDs are equal.
+func newerRule(a, b Rule) Rule {
+	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected)) < 0 {
+		return b
+	}
+	return a
+}
+
+// usesRules reports whether rules can apply. They cannot with a quorum device or two_node,
+// because a minority of the nodes is then meant to have quorum.
+func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.Device.Name == "" }
+
+// canShrink reports whether an option lowers the expected votes automatically.
+func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
+
+// needsRule reports whether an option changes the way in which votes are counted. Without such
+// an option, there is no rule until an administrator lowers the expected votes.
+func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
+
+// isAccepted reports whether the rules allow this membership to be quorate. It must satisfy
+// the rule in effect and also an unfinished proposal, which may be in effect on other nodes.
+//
+// A node that has restarted may have forgotten a rule that it confirmed. If informedOnly is
+// set, the votes of such nodes do not count.
+func (c *Core) isAccepted(informedOnly bool) bool {
+	if !c.usesRules() || c.hasAllVotes() {
+		return true
+	}
+	if !c.rule.exists() && informedOnly {
+		return false
+	}
+	return c.satisfies(c.rule, informedOnly) && c.satisfies(c.next, informedOnly)
+}
+
+// satisfies reports whether the members have more than half of a rule's votes, or exactly half
+// and the tie breaker. Nodes that have restarted never count toward a tie.
+func (c *Core) satisfies(r Rule, informedOnly bool) bool {
+	if !r.exists() {
+		return true
+	}
+	var counted, informed uint64
+	for _, id := range c.members {
+		in := c.nodes[id].info
+		votes := uint64(in.Votes)
+		if len(r.Voters) > 0 {
+			votes = uint64(r.Voters[id])
+		}
+		if in.isInformed() {
+			informed += votes
+		}
+		if in.isInformed() || !informedOnly {
+			counted += votes
+		}
+	}
+	expected := uint64(r.Expected)
+	return 2*counted > expected || 2*informed == expected && c.hasTieBreaker(r)
+}
+
+// hasAllVotes reports whether the members have all the votes that any of them has known the
+// cluster to have. No other partition exists then.
+func (c *Core) hasAllVotes() bool {
+	all := c.fullVotes()
+	for _, id := range c.members {
+		if m := c.nodes[id].info.Memory; m != nil {
+			all = max(all, m.Full)
+		}
+	}
+	votes, _ := c.nodeVotes()
+	return votes >= all
+}
+
+// fullVotes returns the votes of the whole cluster, as far as this node knows.
+func (c *Core) fullVotes() uint32 {
+	if c.cfg.Tracking {
+		return max(c.full, c.tracked)
+	}
+	return c.full
+}
+
+// hasTieBreaker reports whether a rule's tie breaker is a member. It does not count if it has
+// restarted, because it may have won a tie for the other half before.
+func (c *Core) hasTieBreaker(r Rule) bool {
+	return c.cfg.AutoTieBreaker && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
+}
+
+// winsTie reports whether this partition has exactly half of the votes and the tie breaker.
+//
+// In corosync, each node uses the tie breaker that it remembers, and half of an odd number,
+// rounded down, counts as half. Both can make two partitions quorate at once. For example, nodes
+// 2, 3 and 4 of four continue without node 1, so node 2 becomes the tie breaker. Then node 4 is
+// separated from 2 and 3 and joins node 1, which still considers itself the tie breaker.
+func (c *Core) winsTie(total uint32) bool {
+	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
+}
+
+// tieBreaker chooses the tie breaker among the members: the first listed node that is
+// present, or the lowest or highest node if there is no list.
+func (c *Core) tieBreaker() messaging.NodeID {
+	for _, id := range c.cfg.TieBreakers {
+		if slices.Contains(c.members, id) {
+			return id
+		}
+	}
+	switch {
+	case len(c.cfg.TieBreakers) > 0:
+		return 0
+	case c.cfg.TieHighest:
+		return slices.Max(c.members)
+	}
+	return slices.Min(c.members)
+}
