@@ -155,12 +155,13 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 			q.io.Errorf("Unable to set expected votes: %s\n", csError(err))
 			return exitError
 		}
+		q.warnOfLowExpectedVotes(v)
 		return exitOK
 	case "v":
 		if q.node == 0 {
 			q.node = uint32(v.Self)
 		}
-		return q.setVotes(ctx)
+		return q.setVotes(ctx, v)
 	case "f":
 		return q.unregister(ctx)
 	}
@@ -182,9 +183,10 @@ func (q *quorumtool) usesVotequorum(ctx context.Context) bool {
 	return false
 }
 
-func (q *quorumtool) setVotes(ctx context.Context) int {
+func (q *quorumtool) setVotes(ctx context.Context, before messaging.QuorumView) int {
 	err := q.bus.SetVotes(ctx, messaging.NodeID(q.node), q.votes)
 	if err == nil {
+		q.warnOfChangedVotes(before)
 		return exitOK
 	}
 	why := csError(err)
