@@ -17,6 +17,7 @@ type unit struct {
 	description string
 	dropIns     []string
 	stale       bool // the unit's files have changed since systemd loaded them
+	hasJob      bool // a job is queued or running
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -82,6 +83,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.description, _ = p["Description"].(string)
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
+	u.hasJob = isJob(p["Job"])
 	return u, nil
 }
 
@@ -138,11 +140,14 @@ func (b *bus) busy(ctx context.Context, name string) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("systemd: cannot read the current job of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
-	// The property is a pair of job ID and object path. ID 0 means that there is no job.
-	if job, ok := p.Value.Value().([]any); ok && len(job) > 0 {
-		return job[0] != uint32(0), nil
-	}
-	return false, nil
+	return isJob(p.Value.Value()), nil
+}
+
+// isJob reports whether a unit's Job property names a job. The property is a pair of job ID
+// and object path, and ID 0 means that there is no job.
+func isJob(property any) bool {
+	job, ok := property.([]any)
+	return ok && len(job) > 0 && job[0] != uint32(0)
 }
 
 func (b *bus) reload(ctx context.Context) error {

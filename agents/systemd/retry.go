@@ -57,7 +57,7 @@ func (c *Class) runJob(ctx context.Context, verb, name string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if verb == "start" && isActive(u) || verb == "stop" && !isActive(u) && u.active != "deactivating" {
+		if verb == "start" && isActive(u) || verb == "stop" && isStopped(u) {
 			return "done", nil
 		}
 	}

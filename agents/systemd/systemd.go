@@ -192,7 +192,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return errorResult("stop", err)
 	}
-	if isMissing(u) && !isActive(u) {
+	if isMissing(u) && isStopped(u) {
 		c.removeDropIn(ctx, name)
 		return agents.Result{}
 	}
@@ -228,9 +228,9 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	switch {
 	case err != nil:
 		return errorResult("monitor", err)
-	case isMissing(u) && !isActive(u):
+	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)
-	case !isActive(u):
+	case isStopped(u):
 		return agents.Result{Exit: agents.NotRunning}
 	}
 	return agents.Result{}
@@ -240,12 +240,17 @@ func isActive(u unit) bool {
 	return u.active == "active" || u.active == "reloading" || u.active == "refreshing"
 }
 
-// waitUntilSettled waits until a unit is neither activating nor deactivating and returns its
-// state.
+// isStopped reports whether a unit is not running and will not start. A unit stays inactive
+// while its start job waits for other units, and that job outlives the client that queued it.
+func isStopped(u unit) bool {
+	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob
+}
+
+// waitUntilSettled waits until a unit is either active or stopped, and returns its state.
 func (c *Class) waitUntilSettled(ctx context.Context, name string) (unit, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		u, err := c.unitState(ctx, name)
-		if err != nil || u.active != "activating" && u.active != "deactivating" {
+		if err != nil || isActive(u) || isStopped(u) {
 			return u, err
 		}
 		if !c.pause(ctx, wait) {
