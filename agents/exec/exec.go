@@ -111,6 +111,9 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	return out
 }
 
+// These values of si_code mean that a signal killed the child. See sigaction(2).
+const cldKilled, cldDumped = 2, 3
+
 // A waiter waits for one process. Killing and reaping are mutually exclusive, so that a
 // kill never hits an unrelated process that has reused the PID.
 type waiter struct {
@@ -121,15 +124,20 @@ type waiter struct {
 	state  *os.ProcessState // set before the exited channel is closed
 }
 
-// wait waits for the process to exit and reaps it.
+// wait waits for the process to exit and reaps it. If a signal killed the process, wait first
+// kills the rest of its group. A child could otherwise complete a start after the next stop.
 func (w *waiter) wait() {
 	defer close(w.exited)
 	awaitExit(w.p.Pid)
+	var info unix.Siginfo
 	for {
-		err := unix.Waitid(unix.P_PID, w.p.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
+		err := unix.Waitid(unix.P_PID, w.p.Pid, &info, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {
 			break
 		}
+	}
+	if info.Code == cldKilled || info.Code == cldDumped {
+		w.kill()
 	}
 	w.mu.Lock()
 	w.reaped = true
@@ -158,7 +166,9 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	select {
 	case <-w.exited:
 		w.recordExit(out)
-		return
+		if out.Signal == 0 {
+			return
+		}
 	case <-late:
 		out.TimedOut = true
 	case <-ctx.Done():

@@ -381,3 +381,16 @@ func BenchmarkRun(b *testing.B) {
 		Runner{}.Run(context.Background(), c)
 	}
 }
+
+// A surviving child of a start could start the service after the next stop.
+func TestFatalSignalKillsTheProcessGroup(t *testing.T) {
+	o := Runner{}.Run(t.Context(), sh("sleep 30 & echo $!; kill -TERM $$"))
+	child, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))
+	if err != nil || o.Signal != syscall.SIGTERM || o.Stuck {
+		t.Fatalf("%+v", o)
+	}
+	if StartTime(child) != 0 {
+		_ = syscall.Kill(child, syscall.SIGKILL)
+		t.Error("the child has outlived the program")
+	}
+}
