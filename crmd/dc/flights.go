@@ -50,8 +50,13 @@ type runningAction struct {
 // queueSlack is the time that an executor gets to kill an agent and to report the result.
 const queueSlack = 10 * time.Second
 
+// timeout returns how long the action may keep later operations of its resource waiting.
 func (f *runningAction) timeout() time.Duration {
-	return history.Millis(f.action.Attr("CRM_meta_timeout"))
+	timeout := history.Millis(f.action.Attr("CRM_meta_timeout"))
+	if history.Millis(f.action.Attr("CRM_meta_interval")) == 0 {
+		timeout += history.Millis(f.action.Attr("CRM_meta_start_delay"))
+	}
+	return timeout
 }
 
 // findAction looks up an action of the current run by its transition key. It also

@@ -97,7 +97,9 @@ func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Ac
 	if c := t.certifier.clusterState(); c != nil {
 		if r := c.FindResource(status.StripInstance(rsc), status.MatchBasename); r != nil {
 			meta := c.OpMeta(r, c.FindNode(a.OnNode), a.Operation, 0, r.Operation(a.Operation, 0, true))
-			a.Attributes = append(a.Attributes, graph.Attr{Name: "CRM_meta_timeout", Value: meta["timeout"]})
+			a.Attributes = append(a.Attributes,
+				graph.Attr{Name: "CRM_meta_timeout", Value: meta["timeout"]},
+				graph.Attr{Name: "CRM_meta_start_delay", Value: meta["start-delay"]})
 		}
 	}
 	return a
