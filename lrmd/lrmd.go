@@ -141,8 +141,10 @@ type Snapshot struct {
 	Results   []Result // latest result for each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
-	// Strays lists the resources whose state is unknown. They may have been running when a
-	// previous executor stopped, and no operation has reported on them since. A reboot
-	// empties the list.
+	// Strays lists the resources whose state is unknown. They may be active, but Forget or
+	// a restart of the executor has erased their results. A reboot empties the list.
 	Strays []string
+	// Instances lists all resources that may be active. Executors of older releases leave
+	// it empty.
+	Instances []Instance
 }

@@ -8,10 +8,12 @@
 // much larger than the state that it describes.
 //
 // The journal is only for crash recovery. After a clean shutdown, it contains only the
-// last call ID and any processes that could not be killed (see [Journal.End]).
+// last call ID, the resources that may be active and any processes that could not be
+// killed (see [Journal.End]).
 //
 // A journal with a missing record has a gap and must not be trusted. If a write fails, the
-// file is therefore emptied, and it stays empty until it can be rewritten completely.
+// file is therefore emptied. Until it can be rewritten completely, it holds no results, only
+// the running agents and the resources that may be active.
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
@@ -59,6 +60,9 @@ type State struct {
 	// rewrite therefore stays listed until the next rewrite, even if its operation has
 	// ended.
 	Running []agents.Process
+	// Unfinished identifies the unfinished operations if the journal had no room for them.
+	// They have no parameters, and serve only to find their agents.
+	Unfinished []queue.Pending
 	// Gap is set if any line other than an incomplete last line is unreadable. That line
 	// may have recorded the start of any resource, so the Strays field then lists every
 	// resource in the journal as possibly running.
@@ -74,7 +78,7 @@ func (s State) Trusted(kernel string) queue.Saved {
 	case s.Kernel != kernel || s.Version <= firstVersion:
 		return queue.Saved{LastCall: s.LastCall}
 	case s.Gap:
-		return queue.Saved{LastCall: s.LastCall, Strays: s.Strays}
+		return queue.Saved{LastCall: s.LastCall, Strays: s.Strays, Instances: s.Instances}
 	}
 	return s.Saved
 }
@@ -157,13 +161,23 @@ func (j *Journal) Rewrite(s State) error {
 	}
 	err = errors.Join(err, j.file.Clear())
 	// Try again without the operation results. Clearing the file usually frees enough
-	// space for that smaller state. If this write fails too, the file stays empty, which
-	// is also safe.
-	s.Saved = s.WithoutResults()
-	if b, encodeErr := s.encode(); encodeErr == nil {
+	// space for that smaller state. If this write fails too, the file stays empty, and the
+	// next executor knows nothing.
+	if b, encodeErr := s.reduced().encode(); encodeErr == nil {
 		_ = j.file.Append(b)
 	}
 	return fmt.Errorf("journal: %w", err)
+}
+
+// reduced returns what the next executor needs most: the agents that it has to kill, and
+// the resources that may be active or have to stay blocked.
+func (s State) reduced() State {
+	for _, p := range s.Once {
+		p.Op = lrmd.Op{Resource: p.Op.Resource, Agent: p.Op.Agent, Action: p.Op.Action}
+		s.Unfinished = append(s.Unfinished, p)
+	}
+	s.Saved = s.WithoutResults()
+	return s
 }
 
 func (s State) encode() ([]byte, error) {
@@ -187,7 +201,11 @@ func (j *Journal) Grown() bool { return j.gap || j.appended > rewriteAfter && j.
 
 // Save records a change to the queue.
 func (j *Journal) Save(c queue.Change) error {
-	return j.append(record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten})
+	rec := record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten}
+	if c.Blocked != "" {
+		rec.Blocked = []string{c.Blocked}
+	}
+	return j.append(rec)
 }
 
 // Started records a process that was started for one run of an operation.

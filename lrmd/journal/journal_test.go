@@ -69,12 +69,17 @@ func TestRecordsAreReadBack(t *testing.T) {
 		j.Save(accepted(3, slow)), j.Save(result(3, slow, 0)), j.Save(queue.Change{CallID: 3, Dropped: true}),
 		j.Save(accepted(4, stop)), j.Started(2, agents.Process{PID: 20, Start: 200}),
 		j.Save(accepted(5, op("c", "start", 0))), j.Save(result(5, op("c", "start", 0), 0)), j.Save(queue.Change{Forgotten: "c"}),
+		j.Save(queue.Change{Blocked: "c"}),
 	)
 	want := State{Version: Version, Boot: "one", Running: []agents.Process{{PID: 20, Start: 200}}}
 	want.LastCall = 5
 	want.Results = []lrmd.Result{*result(1, start, 0).Result, *result(2, mon, 7).Result}
 	want.Recurring = []queue.Pending{{CallID: 2, Op: mon}}
 	want.Once = []queue.Pending{{CallID: 4, Op: stop}}
+	want.Strays, want.Blocked = []string{"c"}, []string{"c"}
+	for _, name := range []string{"a", "c"} {
+		want.Instances = append(want.Instances, lrmd.Instance{Resource: name, Agent: start.Agent, Params: start.Params})
+	}
 	_, got := open(t, dir)
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
 		t.Error(d)

@@ -44,7 +44,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 		key := func(t *rapid.T) queue.Key {
 			return queue.Key{
 				Resource: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "resource"),
-				Action:   rapid.SampledFrom([]string{"start", "monitor"}).Draw(t, "action"),
+				Action:   rapid.SampledFrom([]string{"start", "stop", "monitor"}).Draw(t, "action"),
 				Interval: rapid.SampledFrom([]time.Duration{0, time.Second}).Draw(t, "interval"),
 			}
 		}
@@ -68,7 +68,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 				}
 				r := rapid.SampledFrom(runs).Draw(t, "run")
 				runs = slices.DeleteFunc(runs, func(o queue.Run) bool { return o == r })
-				apply(core.Finished(now, r, lrmd.Result{ExitCode: lrmd.ExitCode(rapid.IntRange(0, 1).Draw(t, "rc"))}))
+				apply(core.Finished(now, r, lrmd.Result{ExitCode: lrmd.ExitCode(rapid.SampledFrom([]int{0, 1, 5, 7}).Draw(t, "rc"))}))
 			},
 			"tick": func(*rapid.T) {
 				now += time.Second

@@ -16,39 +16,45 @@ import (
 // A record is one line of the journal. The fields that are set determine the type of the
 // record.
 type record struct {
-	Version   int             `json:"version,omitempty"`
-	Boot      string          `json:"boot,omitempty"`
-	Kernel    string          `json:"kernel,omitempty"`
-	LastCall  int             `json:"last_call,omitempty"`
-	Strays    []string        `json:"strays,omitempty"`
-	Accepted  *lrmd.Op        `json:"accepted,omitempty"`
-	Call      int             `json:"call,omitempty"`
-	Result    *lrmd.Result    `json:"result,omitempty"`
-	Dropped   bool            `json:"dropped,omitempty"`
-	Forgotten string          `json:"forgotten,omitempty"`
-	Run       queue.Run       `json:"run,omitempty"`
-	Process   *agents.Process `json:"process,omitempty"`
-	Ended     bool            `json:"ended,omitempty"`
+	Version    int             `json:"version,omitempty"`
+	Boot       string          `json:"boot,omitempty"`
+	Kernel     string          `json:"kernel,omitempty"`
+	LastCall   int             `json:"last_call,omitempty"`
+	Strays     []string        `json:"strays,omitempty"`
+	Instances  []lrmd.Instance `json:"instances,omitempty"`
+	Blocked    []string        `json:"blocked,omitempty"`
+	Unfinished []queue.Pending `json:"unfinished,omitempty"`
+	Accepted   *lrmd.Op        `json:"accepted,omitempty"`
+	Call       int             `json:"call,omitempty"`
+	Result     *lrmd.Result    `json:"result,omitempty"`
+	Dropped    bool            `json:"dropped,omitempty"`
+	Forgotten  string          `json:"forgotten,omitempty"`
+	Run        queue.Run       `json:"run,omitempty"`
+	Process    *agents.Process `json:"process,omitempty"`
+	Ended      bool            `json:"ended,omitempty"`
 }
 
 type replay struct {
-	gap      bool
-	strays   []string
-	version  int
-	boot     string
-	kernel   string
-	lastCall int
-	pending  map[int]lrmd.Op
-	results  map[queue.Key]lrmd.Result
-	running  map[queue.Run][]agents.Process
+	gap        bool
+	instances  lrmd.Instances
+	blocked    []string
+	unfinished []queue.Pending
+	version    int
+	boot       string
+	kernel     string
+	lastCall   int
+	pending    map[int]lrmd.Op
+	results    map[queue.Key]lrmd.Result
+	running    map[queue.Run][]agents.Process
 }
 
 func newReplay() *replay {
 	return &replay{
-		version: firstVersion,
-		pending: map[int]lrmd.Op{},
-		results: map[queue.Key]lrmd.Result{},
-		running: map[queue.Run][]agents.Process{},
+		version:   firstVersion,
+		instances: lrmd.Instances{},
+		pending:   map[int]lrmd.Op{},
+		results:   map[queue.Key]lrmd.Result{},
+		running:   map[queue.Run][]agents.Process{},
 	}
 }
 
@@ -56,13 +62,17 @@ func (r *replay) apply(rec record) {
 	if rec.Boot != "" {
 		r.boot, r.kernel, r.version = rec.Boot, rec.Kernel, max(firstVersion, rec.Version)
 	}
-	r.strays = append(r.strays, rec.Strays...)
+	r.instances.Suspect(rec.Strays...)
+	r.instances.Merge(rec.Instances...)
+	r.blocked = append(r.blocked, rec.Blocked...)
+	r.unfinished = append(r.unfinished, rec.Unfinished...)
 	r.lastCall = max(r.lastCall, rec.LastCall, rec.Call)
 	switch {
 	case rec.Accepted != nil:
 		r.pending[rec.Call] = *rec.Accepted
 	case rec.Result != nil:
 		r.results[queue.KeyOf(rec.Result.Op)] = *rec.Result
+		r.instances.Observe(*rec.Result)
 		if rec.Result.Op.Interval == 0 {
 			delete(r.pending, rec.Call)
 		}
@@ -92,7 +102,7 @@ func (r *replay) skipUnreadableLine() {
 
 // resourceNames returns the names of all resources in the journal.
 func (r *replay) resourceNames() []string {
-	names := slices.Clone(r.strays)
+	names := r.instances.Strays(nil)
 	for key := range r.results {
 		names = append(names, key.Resource)
 	}
@@ -116,12 +126,13 @@ func (r *replay) drop(call int) {
 
 func (r *replay) state() State {
 	s := State{Version: r.version, Boot: r.boot, Kernel: r.kernel}
-	s.LastCall, s.Strays = r.lastCall, r.strays
-	if r.gap {
-		s.Gap, s.Strays = true, r.resourceNames()
-	}
+	s.LastCall, s.Instances, s.Blocked, s.Unfinished = r.lastCall, r.instances.List(), r.blocked, r.unfinished
 	for _, res := range r.results {
 		s.Results = append(s.Results, res)
+	}
+	s.Strays = r.instances.Strays(s.Results)
+	if r.gap {
+		s.Gap, s.Strays = true, r.resourceNames()
 	}
 	slices.SortFunc(s.Results, func(a, b lrmd.Result) int { return cmp.Compare(a.CallID, b.CallID) })
 	for call, op := range r.pending {
@@ -144,7 +155,10 @@ func (r *replay) state() State {
 
 // records returns the records that reproduce s when they are replayed.
 func (s State) records() []record {
-	recs := []record{{Version: Version, Boot: s.Boot, Kernel: s.Kernel, LastCall: s.LastCall, Strays: s.Strays}}
+	recs := []record{{
+		Version: Version, Boot: s.Boot, Kernel: s.Kernel, LastCall: s.LastCall,
+		Strays: s.Strays, Blocked: s.Blocked, Unfinished: s.Unfinished,
+	}}
 	for _, list := range [][]queue.Pending{s.Recurring, s.Once} {
 		for _, p := range list {
 			op := p.Op
@@ -156,6 +170,11 @@ func (s State) records() []record {
 	}
 	for _, p := range s.Running {
 		recs = append(recs, record{Process: &p}) // recorded under run number 0, which is never marked as ended
+	}
+	// The instances follow the results, which alone may give an outdated picture. They are
+	// also the first to be lost if only a part of the records fits on the disk.
+	for _, i := range s.Instances {
+		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}
 	return recs
 }

@@ -7,7 +7,8 @@
 // or [Report] that follows it.
 //
 // The queue guarantees the following:
-//   - Operations on one resource run one at a time, in the order submitted.
+//   - Operations on one resource run one at a time, in the order submitted. A start
+//     delay does not change the order of one-shot operations.
 //   - One-shot and recurring operations have separate concurrency limits, so hung
 //     monitors cannot block a stop.
 //   - A recurring operation runs again one interval after its previous run ended, until
@@ -17,6 +18,7 @@
 //   - Every accepted one-shot operation is reported exactly once.
 //   - A retried request runs only once, and a result that the caller may have missed is
 //     reported again.
+//   - A resource that may be active stays on record until a result shows it as stopped.
 //
 // The package uses no processes, clocks, disks or agents.
 package queue

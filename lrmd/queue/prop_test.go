@@ -64,7 +64,7 @@ func (m *model) started(s Start) {
 		list := m.given[s.Op.Resource]
 		i := slices.Index(list, s.CallID)
 		for _, before := range list[:i] {
-			if _, ok := m.open[before]; ok && m.open[before].StartDelay == 0 && m.open[s.CallID].StartDelay == 0 {
+			if _, ok := m.open[before]; ok {
 				m.t.Fatalf("call %d starts before call %d", s.CallID, before)
 			}
 		}

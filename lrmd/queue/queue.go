@@ -4,10 +4,8 @@
 package queue
 
 import (
-	"cmp"
 	"container/heap"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -33,7 +31,7 @@ type Core struct {
 	known      int
 	history    map[Key]lrmd.Result
 	requests   requestTracker
-	strays     []string
+	instances  lrmd.Instances
 	blocked    map[string]int // number of unkillable processes, by resource
 	out        []Output
 }
@@ -80,10 +78,9 @@ func (e *entry) recurs() bool { return e.op.Interval > 0 }
 // A resource holds the operations of one resource in the order in which they run.
 type resource struct {
 	name  string
-	queue []*entry
+	queue []*entry // a one-shot operation holds its place here during its start delay
 	busy  *entry
-	delay []*entry // one-shot operations whose start is delayed
-	ops   int      // number of operations, including idle recurring ones
+	ops   int // number of operations, including idle recurring ones
 }
 
 // A lane is a category of operations that has its own concurrency limit.
@@ -97,15 +94,16 @@ func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
-		blocked:  map[string]int{},
+		blocked: map[string]int{}, instances: lrmd.Instances{},
 		requests: newRequestTracker(maxEnded),
 		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
 
-// Submit accepts an operation and returns its call ID. A recurring operation runs
-// immediately and replaces any operation with the same key. The replaced operation is
-// reported as canceled. A retried request returns the original call ID and runs nothing.
+// Submit accepts an operation and returns its call ID. A recurring operation replaces
+// any operation with the same key, which is reported as canceled. It then runs immediately,
+// unless both operations have a start delay and the old one is still waiting.
+// A retried request returns the original call ID and runs nothing.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -183,16 +181,24 @@ func check(op lrmd.Op) error {
 func (c *Core) add(now time.Duration, op lrmd.Op) {
 	e := &entry{call: c.lastCall, op: op, heapAt: -1}
 	c.track(e)
-	r := c.resource(op.Resource)
-	if op.StartDelay > 0 {
-		e.phase = delayed
-		c.arm(e, now+op.StartDelay)
-		if !e.recurs() {
-			r.delay = append(r.delay, e)
-		}
-		return
+	if op.Action == "stop" {
+		c.cancelDelayed(now, op.Resource)
 	}
-	c.enqueue(now, e)
+	if op.StartDelay > 0 {
+		c.delay(now, e)
+	} else {
+		c.enqueue(now, e)
+	}
+}
+
+// delay makes e wait for its start delay. Later operations never overtake a one-shot operation.
+func (c *Core) delay(now time.Duration, e *entry) {
+	e.phase = delayed
+	c.arm(e, now+e.op.StartDelay)
+	if !e.recurs() {
+		r := c.resource(e.op.Resource)
+		r.queue = append(r.queue, e)
+	}
 }
 
 // track adds e to the known operations.
@@ -211,11 +217,14 @@ func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	c.requests.markFinished(e.op)
 	delete(c.history, KeyOf(op))
 	e.call, e.op, e.reported, e.cancelled = c.lastCall, op, false, false
-	switch e.phase {
-	case running:
+	switch {
+	case e.phase == running:
 		e.replaced = true
-	case queued:
-	case delayed, waiting:
+	case e.phase == queued:
+	case e.phase == delayed && op.StartDelay > 0:
+		c.disarm(e)
+		c.delay(now, e)
+	default:
 		c.disarm(e)
 		c.enqueue(now, e)
 	}
@@ -230,141 +239,6 @@ func (c *Core) resource(name string) *resource {
 	return r
 }
 
-// Cancel cancels a recurring operation, or a one-shot operation that has not started. It
-// reports whether there was such an operation.
-func (c *Core) Cancel(now time.Duration, k Key) (bool, []Output) {
-	e := c.find(k)
-	if e == nil || e.cancelled {
-		return e != nil, nil
-	}
-	c.cancel(now, e)
-	c.dispatch(now)
-	return true, c.takeOutputs()
-}
-
-func (c *Core) find(k Key) *entry {
-	if k.Interval > 0 {
-		return c.byKey[k]
-	}
-	r := c.resources[k.Resource]
-	if r == nil {
-		return nil
-	}
-	for _, list := range [][]*entry{r.queue, r.delay} {
-		for _, e := range list {
-			if KeyOf(e.op) == k {
-				return e
-			}
-		}
-	}
-	return nil
-}
-
-// cancel cancels e. If e is running, the agent is killed and the cancellation completes
-// when the run ends. Either way, e is removed from the saved state at once, so that a
-// crash cannot make the next executor resume a canceled monitor.
-func (c *Core) cancel(now time.Duration, e *entry) {
-	c.emit(Save{Change{Dropped: true, CallID: e.call}})
-	if e.recurs() {
-		// Drop the monitor's last result, which will go out of date now that the resource
-		// is no longer monitored.
-		delete(c.history, KeyOf(e.op))
-	}
-	if e.phase == running {
-		e.cancelled, e.replaced = true, false
-		c.emit(Kill{e.run})
-		return
-	}
-	r := c.resources[e.op.Resource]
-	var res lrmd.Result
-	if e.phase == queued {
-		res.Queued = now - e.queuedAt
-		c.disarm(e)
-		c.unready(r)
-		r.queue = remove(r.queue, e)
-		c.makeReady(r)
-	} else {
-		c.disarm(e)
-		r.delay = remove(r.delay, e)
-	}
-	c.emit(Report{e.finalCanceledResult(res)})
-	c.drop(e)
-}
-
-// canceledResult returns a copy of r, turned into the final result of a canceled
-// call.
-func canceledResult(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
-	r.Op, r.CallID = op, call
-	r.Status, r.ExitCode = lrmd.StatusCancelled, 0
-	return r
-}
-
-// finalCanceledResult returns the final result for a canceled entry. The result keeps
-// the last reported exit code, so that a failed monitor does not appear successful when it
-// is canceled.
-func (e *entry) finalCanceledResult(r lrmd.Result) lrmd.Result {
-	r = canceledResult(e.op, e.call, r)
-	r.ExitCode = e.last.exit
-	return r
-}
-
-// Forget cancels a resource's recurring and pending operations and deletes its history.
-// An empty name selects all resources. A running one-shot operation continues, and its
-// result is reported and remembered.
-func (c *Core) Forget(now time.Duration, name string) []Output {
-	names := []string{name}
-	if name == "" {
-		names = c.resourceNames()
-	}
-	for _, n := range names {
-		c.forget(now, n)
-	}
-	c.dispatch(now)
-	return c.takeOutputs()
-}
-
-// resourceNames returns the sorted names of all resources that have operations or history.
-func (c *Core) resourceNames() []string {
-	names := slices.Collect(maps.Keys(c.resources))
-	for k := range c.history {
-		names = append(names, k.Resource)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-func (c *Core) forget(now time.Duration, name string) {
-	for k := range c.history {
-		if k.Resource == name {
-			delete(c.history, k)
-		}
-	}
-	c.emit(Save{Change{Forgotten: name}})
-	r := c.resources[name]
-	if r == nil {
-		return
-	}
-	list := append(slices.Clone(r.queue), r.delay...)
-	if r.busy != nil {
-		// Discard the result of a running operation only if the operation is recurring. A
-		// one-shot operation finishes after the Forget call, so its result is new and must
-		// be kept.
-		r.busy.forgotten = r.busy.recurs()
-		if r.busy.recurs() && !r.busy.cancelled {
-			list = append(list, r.busy)
-		}
-	}
-	for _, e := range c.byKey {
-		if e.op.Resource == name && (e.phase == waiting || e.phase == delayed) {
-			list = append(list, e)
-		}
-	}
-	slices.SortFunc(list, func(a, b *entry) int { return cmp.Compare(a.call, b.call) })
-	for _, e := range list {
-		c.cancel(now, e)
-	}
-}
-
 // Tick handles all timers that have expired.
 func (c *Core) Tick(now time.Duration) []Output {
 	for len(c.timers) > 0 && c.timers[0].due <= now {
@@ -374,9 +248,11 @@ func (c *Core) Tick(now time.Duration) []Output {
 			c.expire(now, e)
 			continue
 		}
-		r := c.resources[e.op.Resource]
-		r.delay = remove(r.delay, e)
-		c.enqueue(now, e)
+		if e.recurs() {
+			c.enqueue(now, e)
+		} else {
+			c.markQueued(now, e)
+		}
 	}
 	c.dispatch(now)
 	return c.takeOutputs()
@@ -422,6 +298,8 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
+		res = c.checkProbe(res)
+		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})
 		c.drop(e)
@@ -476,20 +354,26 @@ func (c *Core) lane(e *entry) *lane {
 
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
-	e.phase, e.queuedAt = queued, now
 	r.queue = append(r.queue, e)
+	c.markQueued(now, e)
+}
+
+// markQueued lets an operation in its resource's queue run when its turn comes.
+func (c *Core) markQueued(now time.Duration, e *entry) {
+	r := c.resources[e.op.Resource]
+	e.phase, e.queuedAt = queued, now
 	if c.blocked[r.name] > 0 {
 		c.arm(e, now+e.op.Timeout)
 	}
-	if len(r.queue) == 1 {
+	if r.queue[0] == e {
 		c.makeReady(r)
 	}
 }
 
 // makeReady appends a resource to its lane's ready list if the resource is idle, is not
-// blocked and has a queued operation.
+// blocked and its next operation is due.
 func (c *Core) makeReady(r *resource) {
-	if r.busy != nil || len(r.queue) == 0 || c.blocked[r.name] > 0 {
+	if r.busy != nil || len(r.queue) == 0 || r.queue[0].phase == delayed || c.blocked[r.name] > 0 {
 		return
 	}
 	l := c.lane(r.queue[0])

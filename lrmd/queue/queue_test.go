@@ -144,6 +144,8 @@ func change(c Change) string {
 		return fmt.Sprintf("accepted %d %s", c.CallID, name(*c.Accepted))
 	case c.Result != nil:
 		return fmt.Sprintf("result %d", c.CallID)
+	case c.Blocked != "":
+		return "blocked " + c.Blocked
 	case c.Dropped:
 		return fmt.Sprintf("dropped %d", c.CallID)
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -20,10 +19,11 @@ import (
 const LostReason = "the executor was restarted before the operation ended"
 
 // Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot
-// operations are reported as lost, and recurring operations resume immediately.
+// operations are reported as lost, and recurring operations resume immediately. One that
+// has no result yet waits for its start delay again, because the remaining time is unknown.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
-	c.strays = s.Strays
+	c.instances = s.instances()
 	for _, r := range s.Results {
 		c.history[KeyOf(r.Op)] = r
 		if r.Op.Interval == 0 {
@@ -35,6 +35,7 @@ func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 		c.lastCall = max(c.lastCall, p.CallID)
 		res := lostResult(p, wall)
 		c.history[KeyOf(p.Op)] = res
+		c.instances.Observe(res)
 		c.requests.accept(p.Op, p.CallID)
 		c.requests.markFinished(p.Op)
 		c.emit(Save{Change{Result: &res, CallID: p.CallID}})
@@ -51,7 +52,11 @@ func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 		}
 		c.requests.accept(p.Op, p.CallID)
 		c.track(e)
-		c.enqueue(now, e)
+		if !e.reported && p.Op.StartDelay > 0 {
+			c.delay(now, e)
+		} else {
+			c.enqueue(now, e)
+		}
 	}
 	c.dispatch(now)
 	return c.takeOutputs()
@@ -80,16 +85,8 @@ func (c *Core) End(wall time.Time) []Output {
 
 // Snapshot returns the current results and operations, ordered by call ID.
 func (c *Core) Snapshot() lrmd.Snapshot {
-	var s lrmd.Snapshot
-	known := map[string]bool{}
-	for _, r := range c.history {
-		s.Results, known[r.Op.Resource] = append(s.Results, r), true
-	}
-	for _, name := range c.strays {
-		if !known[name] {
-			s.Strays = append(s.Strays, name)
-		}
-	}
+	s := lrmd.Snapshot{Results: slices.Collect(maps.Values(c.history)), Instances: c.instances.List()}
+	s.Strays = c.instances.Strays(s.Results)
 	slices.SortFunc(s.Results, func(a, b lrmd.Result) int { return cmp.Compare(a.CallID, b.CallID) })
 	for _, e := range c.entries() {
 		if e.recurs() && !e.cancelled {
@@ -105,7 +102,8 @@ func (c *Core) Snapshot() lrmd.Snapshot {
 // Saved returns the state that must survive a crash, for rewriting the journal.
 func (c *Core) Saved() Saved {
 	now := c.Snapshot()
-	s := Saved{LastCall: c.lastCall, Results: now.Results, Strays: now.Strays}
+	s := Saved{LastCall: c.lastCall, Results: now.Results, Strays: now.Strays, Instances: now.Instances}
+	s.Blocked = slices.Sorted(maps.Keys(c.blocked))
 	for _, e := range c.entries() {
 		p := Pending{CallID: e.call, Op: e.op}
 		if e.cancelled {
@@ -124,21 +122,15 @@ func (c *Core) Saved() Saved {
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
 // WithoutResults returns a state without any results, so that all resources are probed
-// again. It keeps the last call ID and the names of the resources that may be running.
+// again. It keeps the last call ID and the resources that may be active or blocked.
 func (s Saved) WithoutResults() Saved {
-	runs := map[string]bool{}
-	for _, r := range s.Results {
-		stopped := r.Op.Action == "stop" && r.ExitCode == outcome.OK && r.Status == lrmd.StatusDone
-		absent := r.Op.Action == "monitor" && (r.ExitCode == outcome.NotRunning || r.ExitCode == outcome.NotInstalled)
-		if r.Op.Interval == 0 && r.Op.Action != "notify" {
-			runs[r.Op.Resource] = !stopped && !absent
+	m := s.instances()
+	for _, p := range s.Once {
+		if p.Op.Action != "monitor" {
+			m.Observe(lostResult(p, time.Time{}))
 		}
 	}
-	for _, p := range s.Once {
-		runs[p.Op.Resource] = runs[p.Op.Resource] || p.Op.Action != "monitor"
-	}
-	maps.DeleteFunc(runs, func(_ string, does bool) bool { return !does })
-	return Saved{LastCall: s.LastCall, Strays: slices.Concat(s.Strays, slices.Sorted(maps.Keys(runs)))}
+	return Saved{LastCall: s.LastCall, Strays: m.Strays(nil), Instances: m.List(), Blocked: s.Blocked}
 }
 
 // entries returns all operations, ordered by call ID.
@@ -156,9 +148,6 @@ func (c *Core) entries() []*entry {
 		for _, e := range r.queue {
 			add(e)
 		}
-		for _, e := range r.delay {
-			add(e)
-		}
 	}
 	for _, e := range c.byKey {
 		add(e)
@@ -170,7 +159,11 @@ func (c *Core) entries() []*entry {
 // Counts returns the number of running and of queued operations.
 func (c *Core) Counts() (running, waiting int) {
 	for _, r := range c.resources {
-		waiting += len(r.queue)
+		for _, e := range r.queue {
+			if e.phase == queued {
+				waiting++
+			}
+		}
 	}
 	return len(c.running), waiting
 }

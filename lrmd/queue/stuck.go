@@ -24,6 +24,7 @@ func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked boo
 	blocked = e != nil && e.op.Action != "monitor"
 	if blocked {
 		c.Block(now, e.op.Resource)
+		c.emit(Save{Change{Blocked: e.op.Resource}})
 	}
 	return blocked, c.Finished(now, run, res)
 }
@@ -39,7 +40,9 @@ func (c *Core) Block(now time.Duration, name string) {
 	}
 	c.unready(r)
 	for _, e := range r.queue {
-		c.arm(e, now+e.op.Timeout)
+		if e.phase == queued {
+			c.arm(e, now+e.op.Timeout)
+		}
 	}
 }
 
@@ -52,7 +55,9 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 	delete(c.blocked, name)
 	if r := c.resources[name]; r != nil {
 		for _, e := range r.queue {
-			c.disarm(e)
+			if e.phase == queued {
+				c.disarm(e)
+			}
 		}
 		c.makeReady(r)
 	}
@@ -77,7 +82,7 @@ func (c *Core) expire(now time.Duration, e *entry) {
 // Unsettled returns the resources that may still be changed by agents that the previous
 // executor left running.
 func (s Saved) Unsettled() []string {
-	names := slices.Clone(s.Strays)
+	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {
 		if p.Op.Action != "monitor" {
 			names = append(names, p.Op.Resource)

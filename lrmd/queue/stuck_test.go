@@ -4,6 +4,7 @@
 package queue
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -33,4 +34,26 @@ func TestUnkillableAgentBlocksResourceStop(t *testing.T) {
 			t.Errorf("the start has ended: %t; %d operations run; the stop failed: %t", ends, running, failed)
 		}
 	}
+}
+
+// The next executor blocks only the resources that Unsettled names when it finds an unkillable agent.
+func TestCleanupKeepsAResourceBlockedAcrossARestart(t *testing.T) {
+	c := New(DefaultConfig(2))
+	submit(t, c, operation("start", ""))
+	if blocked, _ := c.Abandon(0, 1, lrmd.Result{ExitCode: 1, Status: lrmd.StatusTimeout}); !blocked {
+		t.Fatal("the unkillable start does not block the resource")
+	}
+	check := func(after string) {
+		for _, s := range []Saved{c.Saved(), c.Left()} {
+			if got := s.Unsettled(); !slices.Contains(got, "fs") {
+				t.Errorf("after %s, the next executor blocks %q, although the start of fs can still complete", after, got)
+			}
+		}
+	}
+	check("the start")
+	c.Forget(0, "fs")
+	check("a cleanup")
+	submit(t, c, operation("monitor", ""))
+	c.Tick(time.Minute)
+	check("a blocked probe")
 }

@@ -73,6 +73,8 @@ type Change struct {
 	Dropped bool
 	// Forgotten names a resource whose history was deleted.
 	Forgotten string
+	// Blocked names a resource whose agent could not be killed.
+	Blocked string
 }
 
 func (Start) output()  {}
@@ -90,6 +92,10 @@ type Saved struct {
 	Once []Pending
 	// Strays lists the resources whose state is unknown; see [lrmd.Snapshot].
 	Strays []string
+	// Instances lists the resources that may be active.
+	Instances []lrmd.Instance
+	// Blocked lists the resources that an unkillable agent may still change.
+	Blocked []string
 }
 
 // A Pending is an accepted operation and its call ID.

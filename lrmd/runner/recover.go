@@ -38,7 +38,7 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		return
 	}
 	left := slices.Concat(old.Running, exec.FindMarked(e.envMark(old.Boot), func(args, env []string) bool {
-		return isFencing(args, env) || isAgentOfAny(slices.Concat(old.Once, old.Recurring), args, env)
+		return isFencing(args, env) || isAgentOfAny(slices.Concat(old.Once, old.Recurring, old.Unfinished), args, env)
 	}))
 	slices.SortFunc(left, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
 	for _, p := range slices.Compact(left) {

@@ -5,13 +5,9 @@ package runner
 
 import "context"
 
-// Release deletes the whole operation history, like Forget, but remembers which resources
-// may still be running. Snapshots list each such resource in the Strays field until the
+// Release deletes the whole operation history, like Forget with an empty name.
+// Snapshots list each resource that may still be active in the Strays field until the
 // resource has a new result or the machine reboots.
 func (e *Executor) Release(ctx context.Context) error {
-	return e.runInLoop(ctx, func() {
-		out := e.core.Release(e.cfg.Clock.Now())
-		e.rewrite()
-		e.apply(out)
-	})
+	return e.runInLoop(ctx, func() { e.apply(e.core.Release(e.cfg.Clock.Now())) })
 }

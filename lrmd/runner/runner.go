@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -226,7 +227,8 @@ func (e *Executor) apply(out []queue.Output) {
 }
 
 func (e *Executor) state() journal.State {
-	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
+	running := slices.AppendSeq(e.stuckProcesses(), maps.Values(e.procs))
+	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: running}
 }
 
 // afterJournalWrite is called after each write to the journal. It rewrites the journal if
@@ -244,9 +246,6 @@ func (e *Executor) rewrite() {
 		e.cfg.Log.Error("cannot write the journal; all resources will be probed if the executor restarts", "error", err)
 	}
 	e.broken = err != nil
-	for run, p := range e.procs {
-		_ = e.journal.Started(run, p)
-	}
 }
 
 // start begins one run of an operation. While the executor is closing, it starts nothing,

@@ -56,6 +56,9 @@ func (e *Executor) reapStuck() {
 	for _, name := range free {
 		e.apply(e.core.Unblock(e.cfg.Clock.Now(), name))
 	}
+	if len(free) > 0 {
+		e.rewrite() // the journal has no record for the end of a block
+	}
 }
 
 func (e *Executor) stuckProcesses() []agents.Process {

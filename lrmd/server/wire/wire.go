@@ -98,6 +98,9 @@ func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 	for _, op := range s.InFlight {
 		p.InFlight = append(p.InFlight, FromOp(op))
 	}
+	for _, i := range s.Instances {
+		p.Instances = append(p.Instances, &lrmdv1.Instance{Resource: i.Resource, Agent: FromAgent(i.Agent), Params: i.Params, Failed: i.Failed})
+	}
 	return p
 }
 
@@ -112,6 +115,11 @@ func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
 	}
 	for _, op := range p.GetInFlight() {
 		s.InFlight = append(s.InFlight, ToOp(op))
+	}
+	for _, i := range p.GetInstances() {
+		s.Instances = append(s.Instances, lrmd.Instance{
+			Resource: i.GetResource(), Agent: ToAgent(i.GetAgent()), Params: i.GetParams(), Failed: i.GetFailed(),
+		})
 	}
 	return s
 }

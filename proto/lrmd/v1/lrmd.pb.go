@@ -349,9 +349,10 @@ type Snapshot struct {
 	Results   []*Result `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
 	Recurring []*Op     `protobuf:"bytes,3,rep,name=recurring,proto3" json:"recurring,omitempty"`
 	InFlight  []*Op     `protobuf:"bytes,4,rep,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
-	// Resources that may have been running when a previous executor stopped, and that have
-	// had no result since.
-	Strays        []string `protobuf:"bytes,5,rep,name=strays,proto3" json:"strays,omitempty"`
+	// Resources that may be active although their results have been erased.
+	Strays []string `protobuf:"bytes,5,rep,name=strays,proto3" json:"strays,omitempty"`
+	// All resources that may be active.
+	Instances     []*Instance `protobuf:"bytes,6,rep,name=instances,proto3" json:"instances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -421,6 +422,84 @@ func (x *Snapshot) GetStrays() []string {
 	return nil
 }
 
+func (x *Snapshot) GetInstances() []*Instance {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+// Instance describes a resource that may be active on this node.
+type Instance struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Resource string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	// The agent and the parameters that the resource runs with. They are empty if unknown.
+	Agent  *Agent            `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
+	Params map[string]string `protobuf:"bytes,3,rep,name=params,proto3" json:"params,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Set if a probe or a stop has failed since the resource was started or found running.
+	Failed        bool `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Instance) Reset() {
+	*x = Instance{}
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Instance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Instance) ProtoMessage() {}
+
+func (x *Instance) ProtoReflect() protoreflect.Message {
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Instance.ProtoReflect.Descriptor instead.
+func (*Instance) Descriptor() ([]byte, []int) {
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Instance) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *Instance) GetAgent() *Agent {
+	if x != nil {
+		return x.Agent
+	}
+	return nil
+}
+
+func (x *Instance) GetParams() map[string]string {
+	if x != nil {
+		return x.Params
+	}
+	return nil
+}
+
+func (x *Instance) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // ExecuteRequest holds the operation to queue.
 type ExecuteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -431,7 +510,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[4]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +522,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[4]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +535,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{4}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ExecuteRequest) GetOp() *Op {
@@ -476,7 +555,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +567,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[5]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +580,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{5}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExecuteResponse) GetCallId() int64 {
@@ -523,7 +602,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -535,7 +614,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[6]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -548,7 +627,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{6}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CancelRequest) GetResource() string {
@@ -582,7 +661,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -594,7 +673,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[7]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -607,7 +686,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{7}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CancelResponse) GetKnown() bool {
@@ -627,7 +706,7 @@ type ForgetRequest struct {
 
 func (x *ForgetRequest) Reset() {
 	*x = ForgetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +718,7 @@ func (x *ForgetRequest) String() string {
 func (*ForgetRequest) ProtoMessage() {}
 
 func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[8]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +731,7 @@ func (x *ForgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{8}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForgetRequest) GetResource() string {
@@ -671,7 +750,7 @@ type ForgetResponse struct {
 
 func (x *ForgetResponse) Reset() {
 	*x = ForgetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +762,7 @@ func (x *ForgetResponse) String() string {
 func (*ForgetResponse) ProtoMessage() {}
 
 func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[9]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +775,7 @@ func (x *ForgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetResponse.ProtoReflect.Descriptor instead.
 func (*ForgetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{9}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
 }
 
 // WatchRequest is empty.
@@ -708,7 +787,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +799,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[10]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +812,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{10}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
 }
 
 // WatchResponse is either a snapshot, which is sent once at the start, or a result.
@@ -752,7 +831,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -764,7 +843,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[11]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -777,7 +856,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{11}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchResponse) GetEvent() isWatchResponse_Event {
@@ -831,7 +910,7 @@ type MetadataRequest struct {
 
 func (x *MetadataRequest) Reset() {
 	*x = MetadataRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +922,7 @@ func (x *MetadataRequest) String() string {
 func (*MetadataRequest) ProtoMessage() {}
 
 func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[12]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +935,7 @@ func (x *MetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataRequest.ProtoReflect.Descriptor instead.
 func (*MetadataRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{12}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MetadataRequest) GetAgent() *Agent {
@@ -876,7 +955,7 @@ type MetadataResponse struct {
 
 func (x *MetadataResponse) Reset() {
 	*x = MetadataResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +967,7 @@ func (x *MetadataResponse) String() string {
 func (*MetadataResponse) ProtoMessage() {}
 
 func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[13]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +980,7 @@ func (x *MetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataResponse.ProtoReflect.Descriptor instead.
 func (*MetadataResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{13}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MetadataResponse) GetXml() string {
@@ -922,7 +1001,7 @@ type AgentsRequest struct {
 
 func (x *AgentsRequest) Reset() {
 	*x = AgentsRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +1013,7 @@ func (x *AgentsRequest) String() string {
 func (*AgentsRequest) ProtoMessage() {}
 
 func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[14]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1026,7 @@ func (x *AgentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentsRequest.ProtoReflect.Descriptor instead.
 func (*AgentsRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{14}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AgentsRequest) GetClass() string {
@@ -974,7 +1053,7 @@ type ProvidersRequest struct {
 
 func (x *ProvidersRequest) Reset() {
 	*x = ProvidersRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1065,7 @@ func (x *ProvidersRequest) String() string {
 func (*ProvidersRequest) ProtoMessage() {}
 
 func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[15]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1078,7 @@ func (x *ProvidersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvidersRequest.ProtoReflect.Descriptor instead.
 func (*ProvidersRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{15}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProvidersRequest) GetType() string {
@@ -1018,7 +1097,7 @@ type ClassesRequest struct {
 
 func (x *ClassesRequest) Reset() {
 	*x = ClassesRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1109,7 @@ func (x *ClassesRequest) String() string {
 func (*ClassesRequest) ProtoMessage() {}
 
 func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[16]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1122,7 @@ func (x *ClassesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassesRequest.ProtoReflect.Descriptor instead.
 func (*ClassesRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{16}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
 }
 
 // NamesResponse is a sorted list of names.
@@ -1056,7 +1135,7 @@ type NamesResponse struct {
 
 func (x *NamesResponse) Reset() {
 	*x = NamesResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1147,7 @@ func (x *NamesResponse) String() string {
 func (*NamesResponse) ProtoMessage() {}
 
 func (x *NamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[17]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1160,7 @@ func (x *NamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamesResponse.ProtoReflect.Descriptor instead.
 func (*NamesResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{17}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *NamesResponse) GetNames() []string {
@@ -1114,7 +1193,7 @@ type FenceRequest struct {
 
 func (x *FenceRequest) Reset() {
 	*x = FenceRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1205,7 @@ func (x *FenceRequest) String() string {
 func (*FenceRequest) ProtoMessage() {}
 
 func (x *FenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[18]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1218,7 @@ func (x *FenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceRequest.ProtoReflect.Descriptor instead.
 func (*FenceRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{18}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FenceRequest) GetDevice() string {
@@ -1207,7 +1286,7 @@ type FenceResponse struct {
 
 func (x *FenceResponse) Reset() {
 	*x = FenceResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1298,7 @@ func (x *FenceResponse) String() string {
 func (*FenceResponse) ProtoMessage() {}
 
 func (x *FenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[19]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1311,7 @@ func (x *FenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceResponse.ProtoReflect.Descriptor instead.
 func (*FenceResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{19}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FenceResponse) GetExitCode() int32 {
@@ -1272,7 +1351,7 @@ type ResetRequest struct {
 
 func (x *ResetRequest) Reset() {
 	*x = ResetRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1363,7 @@ func (x *ResetRequest) String() string {
 func (*ResetRequest) ProtoMessage() {}
 
 func (x *ResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[20]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1376,7 @@ func (x *ResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRequest.ProtoReflect.Descriptor instead.
 func (*ResetRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{20}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
 }
 
 // ResetResponse is empty.
@@ -1309,7 +1388,7 @@ type ResetResponse struct {
 
 func (x *ResetResponse) Reset() {
 	*x = ResetResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1400,7 @@ func (x *ResetResponse) String() string {
 func (*ResetResponse) ProtoMessage() {}
 
 func (x *ResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[21]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1413,7 @@ func (x *ResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetResponse.ProtoReflect.Descriptor instead.
 func (*ResetResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{21}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
 }
 
 // AlertRequest is an event for one alert agent.
@@ -1354,7 +1433,7 @@ type AlertRequest struct {
 
 func (x *AlertRequest) Reset() {
 	*x = AlertRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1445,7 @@ func (x *AlertRequest) String() string {
 func (*AlertRequest) ProtoMessage() {}
 
 func (x *AlertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[22]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1458,7 @@ func (x *AlertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertRequest.ProtoReflect.Descriptor instead.
 func (*AlertRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{22}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AlertRequest) GetId() string {
@@ -1419,7 +1498,7 @@ type AlertResponse struct {
 
 func (x *AlertResponse) Reset() {
 	*x = AlertResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1510,7 @@ func (x *AlertResponse) String() string {
 func (*AlertResponse) ProtoMessage() {}
 
 func (x *AlertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[23]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1523,7 @@ func (x *AlertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertResponse.ProtoReflect.Descriptor instead.
 func (*AlertResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{23}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
 }
 
 // FeedRequest sets the watchdog's timeout.
@@ -1458,7 +1537,7 @@ type FeedRequest struct {
 
 func (x *FeedRequest) Reset() {
 	*x = FeedRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1549,7 @@ func (x *FeedRequest) String() string {
 func (*FeedRequest) ProtoMessage() {}
 
 func (x *FeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[24]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1562,7 @@ func (x *FeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRequest.ProtoReflect.Descriptor instead.
 func (*FeedRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{24}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FeedRequest) GetTimeout() *durationpb.Duration {
@@ -1503,7 +1582,7 @@ type FeedResponse struct {
 
 func (x *FeedResponse) Reset() {
 	*x = FeedResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1594,7 @@ func (x *FeedResponse) String() string {
 func (*FeedResponse) ProtoMessage() {}
 
 func (x *FeedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[25]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1607,7 @@ func (x *FeedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedResponse.ProtoReflect.Descriptor instead.
 func (*FeedResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{25}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FeedResponse) GetName() string {
@@ -1551,7 +1630,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1642,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[26]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1655,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{26}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *VouchRequest) GetSound() bool {
@@ -1604,7 +1683,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1616,7 +1695,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_lrmd_v1_lrmd_proto_msgTypes[27]
+	mi := &file_lrmd_v1_lrmd_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1629,7 +1708,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{27}
+	return file_lrmd_v1_lrmd_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *VouchResponse) GetWatcher() string {
@@ -1675,13 +1754,22 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06queued\x18\t \x01(\v2\x19.google.protobuf.DurationR\x06queued\x12+\n" +
 	"\x03ran\x18\n" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x03ran\x12\x12\n" +
-	"\x04lost\x18\v \x01(\bR\x04lost\"\xb6\x01\n" +
+	"\x04lost\x18\v \x01(\bR\x04lost\"\xe7\x01\n" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04boot\x18\x01 \x01(\tR\x04boot\x12)\n" +
 	"\aresults\x18\x02 \x03(\v2\x0f.lrmd.v1.ResultR\aresults\x12)\n" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
 	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
-	"\x06strays\x18\x05 \x03(\tR\x06strays\"-\n" +
+	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
+	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xd6\x01\n" +
+	"\bInstance\x12\x1a\n" +
+	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
+	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
+	"\x06params\x18\x03 \x03(\v2\x1d.lrmd.v1.Instance.ParamsEntryR\x06params\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\bR\x06failed\x1a9\n" +
+	"\vParamsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"-\n" +
 	"\x0eExecuteRequest\x12\x1b\n" +
 	"\x02op\x18\x01 \x01(\v2\v.lrmd.v1.OpR\x02op\"*\n" +
 	"\x0fExecuteResponse\x12\x17\n" +
@@ -1776,97 +1864,102 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
 	(*Result)(nil),                // 2: lrmd.v1.Result
 	(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
-	(*ExecuteRequest)(nil),        // 4: lrmd.v1.ExecuteRequest
-	(*ExecuteResponse)(nil),       // 5: lrmd.v1.ExecuteResponse
-	(*CancelRequest)(nil),         // 6: lrmd.v1.CancelRequest
-	(*CancelResponse)(nil),        // 7: lrmd.v1.CancelResponse
-	(*ForgetRequest)(nil),         // 8: lrmd.v1.ForgetRequest
-	(*ForgetResponse)(nil),        // 9: lrmd.v1.ForgetResponse
-	(*WatchRequest)(nil),          // 10: lrmd.v1.WatchRequest
-	(*WatchResponse)(nil),         // 11: lrmd.v1.WatchResponse
-	(*MetadataRequest)(nil),       // 12: lrmd.v1.MetadataRequest
-	(*MetadataResponse)(nil),      // 13: lrmd.v1.MetadataResponse
-	(*AgentsRequest)(nil),         // 14: lrmd.v1.AgentsRequest
-	(*ProvidersRequest)(nil),      // 15: lrmd.v1.ProvidersRequest
-	(*ClassesRequest)(nil),        // 16: lrmd.v1.ClassesRequest
-	(*NamesResponse)(nil),         // 17: lrmd.v1.NamesResponse
-	(*FenceRequest)(nil),          // 18: lrmd.v1.FenceRequest
-	(*FenceResponse)(nil),         // 19: lrmd.v1.FenceResponse
-	(*ResetRequest)(nil),          // 20: lrmd.v1.ResetRequest
-	(*ResetResponse)(nil),         // 21: lrmd.v1.ResetResponse
-	(*AlertRequest)(nil),          // 22: lrmd.v1.AlertRequest
-	(*AlertResponse)(nil),         // 23: lrmd.v1.AlertResponse
-	(*FeedRequest)(nil),           // 24: lrmd.v1.FeedRequest
-	(*FeedResponse)(nil),          // 25: lrmd.v1.FeedResponse
-	(*VouchRequest)(nil),          // 26: lrmd.v1.VouchRequest
-	(*VouchResponse)(nil),         // 27: lrmd.v1.VouchResponse
-	nil,                           // 28: lrmd.v1.Op.ParamsEntry
-	nil,                           // 29: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 30: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 31: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 32: google.protobuf.Timestamp
+	(*Instance)(nil),              // 4: lrmd.v1.Instance
+	(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
+	(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
+	(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
+	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
+	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
+	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
+	(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
+	(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
+	(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
+	(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
+	(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
+	(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
+	(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
+	(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
+	(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
+	(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
+	(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
+	(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
+	(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
+	(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
+	(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
+	(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
+	nil,                           // 29: lrmd.v1.Op.ParamsEntry
+	nil,                           // 30: lrmd.v1.Instance.ParamsEntry
+	nil,                           // 31: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 32: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	31, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	31, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	31, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
-	28, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
+	33, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	33, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	33, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	29, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	32, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	32, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	31, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	31, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	34, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	34, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	33, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	33, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
-	1,  // 13: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	31, // 14: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
-	3,  // 15: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
-	2,  // 16: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
-	0,  // 17: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	29, // 18: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	31, // 19: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	30, // 20: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	31, // 21: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	31, // 22: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 23: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	6,  // 24: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	8,  // 25: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	10, // 26: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	12, // 27: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	14, // 28: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	15, // 29: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	16, // 30: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	18, // 31: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	20, // 32: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	22, // 33: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	24, // 34: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	26, // 35: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	5,  // 36: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	7,  // 37: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	9,  // 38: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	11, // 39: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	13, // 40: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	17, // 41: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	17, // 42: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	17, // 43: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	19, // 44: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	21, // 45: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	23, // 46: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	25, // 47: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	27, // 48: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	36, // [36:49] is the sub-list for method output_type
-	23, // [23:36] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	4,  // 13: lrmd.v1.Snapshot.instances:type_name -> lrmd.v1.Instance
+	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
+	30, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
+	1,  // 16: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
+	33, // 17: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	3,  // 18: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
+	2,  // 19: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
+	0,  // 20: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
+	31, // 21: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	33, // 22: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	32, // 23: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	33, // 24: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	33, // 25: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	5,  // 26: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	7,  // 27: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	9,  // 28: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	11, // 29: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	13, // 30: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	15, // 31: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	16, // 32: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	17, // 33: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	19, // 34: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	21, // 35: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	23, // 36: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	25, // 37: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	27, // 38: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 39: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 40: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 41: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 42: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	14, // 43: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	18, // 44: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	18, // 45: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	18, // 46: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	20, // 47: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	22, // 48: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	24, // 49: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	26, // 50: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	28, // 51: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	39, // [39:52] is the sub-list for method output_type
+	26, // [26:39] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
@@ -1874,7 +1967,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 	if File_lrmd_v1_lrmd_proto != nil {
 		return
 	}
-	file_lrmd_v1_lrmd_proto_msgTypes[11].OneofWrappers = []any{
+	file_lrmd_v1_lrmd_proto_msgTypes[12].OneofWrappers = []any{
 		(*WatchResponse_Snapshot)(nil),
 		(*WatchResponse_Result)(nil),
 	}
@@ -1884,7 +1977,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,123 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package lrmd
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/outcome"
+)
+
+// An Instance describes a resource that may be active on this node.
+type Instance struct {
+	Resource string
+	// Agent and Params are those with which the resource was started or found running. A
+	// stop must use them too. They are zero if the resource is only suspected to be active.
+	Agent  Agent
+	Params map[string]string // without meta-attributes
+	// Failed is set if a probe or a stop has failed since the resource was started or
+	// found running.
+	Failed bool
+}
+
+// Known reports whether the instance's agent and parameters are known.
+func (i Instance) Known() bool { return i.Agent != Agent{} }
+
+// Instances records what may be active on a node, by resource name. Unlike the operation
+// history, it cannot be erased by a user. Only a result that shows a resource as stopped
+// removes that resource.
+type Instances map[string]Instance
+
+// Observe updates the record with the result of an operation. A start counts as soon as it
+// is pending.
+func (m Instances) Observe(res Result) {
+	op := res.Op
+	done := res.Status == StatusDone
+	switch {
+	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
+	case showsActive(res):
+		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params)}
+	case res.Status == StatusPending:
+	case showsStopped(res):
+		delete(m, op.Resource)
+	default:
+		i := m[op.Resource]
+		i.Resource = op.Resource
+		if i.Known() && (op.Action == "stop" && !res.Lost || op.Action == "monitor" && done) {
+			i.Failed = true
+		}
+		m[op.Resource] = i
+	}
+}
+
+// showsActive reports whether a resource may be active with the parameters of the operation.
+func showsActive(res Result) bool {
+	done := res.Status == StatusDone
+	switch res.Op.Action {
+	case "start", "migrate_from":
+		// Other exit codes mean that the agent has rejected the parameters or the node.
+		return res.Status == StatusPending || res.ExitCode == outcome.OK || res.ExitCode == outcome.GenericError
+	case "reload", "reload-agent":
+		return done && res.ExitCode == outcome.OK
+	case "monitor":
+		running := []ExitCode{outcome.OK, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted}
+		return done && slices.Contains(running, res.ExitCode)
+	}
+	return false
+}
+
+func showsStopped(res Result) bool {
+	switch res.Op.Action {
+	case "stop":
+		return res.Status == StatusDone && res.ExitCode == outcome.OK
+	case "monitor":
+		return res.ExitCode == outcome.NotRunning || res.ExitCode == outcome.NotInstalled
+	}
+	return false
+}
+
+// Suspect records that the named resources may be active.
+func (m Instances) Suspect(names ...string) {
+	for _, name := range names {
+		m.Merge(Instance{Resource: name})
+	}
+}
+
+// Merge adds instances from another record. A mere suspicion never replaces an instance.
+func (m Instances) Merge(list ...Instance) {
+	for _, i := range list {
+		if _, ok := m[i.Resource]; !ok || i.Known() {
+			m[i.Resource] = i
+		}
+	}
+}
+
+// List returns the instances, sorted by resource name.
+func (m Instances) List() []Instance {
+	return slices.SortedFunc(maps.Values(m), func(a, b Instance) int { return strings.Compare(a.Resource, b.Resource) })
+}
+
+// Strays returns the sorted names of the instances whose state none of the results describes.
+func (m Instances) Strays(results []Result) []string {
+	strays := maps.Clone(m)
+	for _, r := range results {
+		if r.Op.Interval == 0 && r.Op.Action != "notify" {
+			delete(strays, r.Op.Resource)
+		}
+	}
+	return slices.Sorted(maps.Keys(strays))
+}
+
+// InstanceParams returns params without the meta-attributes that the cluster adds.
+func InstanceParams(params map[string]string) map[string]string {
+	out := map[string]string{}
+	for k, v := range params {
+		if !strings.HasPrefix(k, "CRM_meta_") && k != "crm_feature_set" {
+			out[k] = v
+		}
+	}
+	return out
+}
