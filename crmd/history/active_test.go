@@ -45,6 +45,17 @@ func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	}
 }
 
+func TestFailedStopIsNotMarkedIfResourceWasActiveBeforeARefresh(t *testing.T) {
+	n := NewNode("1", "node1")
+	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)
+	n.Forget("web")
+	n.Add(result(op("monitor", 0, "1:2:7:"+uuid), 2, 1, 0), OriginUpdate, nil)
+	n.Add(result(op("stop", 0, "1:3:0:"+uuid), 3, 1, 0), OriginUpdate, nil)
+	if !n.Resource("web").Active() {
+		t.Error("the resource counts as never active")
+	}
+}
+
 // A probe that could not run does not show that the resource is stopped.
 func TestResourceMayBeRunningAfterAFailedProbe(t *testing.T) {
 	probe, stop := op("monitor", 0, "1:1:7:"+uuid), op("stop", 0, "3:1:0:"+uuid)

@@ -128,11 +128,16 @@ type Node struct {
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
 	unconfirmed map[string]*Resource
+	// instances is the controller's copy of the executor's record. Forget does not touch it.
+	instances lrmd.Instances
 }
 
 // NewNode creates an empty history.
 func NewNode(uuid, name string) *Node {
-	return &Node{uuid: uuid, name: name, resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}}
+	return &Node{
+		uuid: uuid, name: name,
+		resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}, instances: lrmd.Instances{},
+	}
 }
 
 // Resource returns the history of a resource, or nil if there is none.
@@ -143,24 +148,6 @@ func (n *Node) Resources() []*Resource {
 	list := make([]*Resource, 0, len(n.resources))
 	for _, id := range slices.Sorted(maps.Keys(n.resources)) {
 		list = append(list, n.resources[id])
-	}
-	return list
-}
-
-// Forget deletes the history of a resource.
-func (n *Node) Forget(id string) {
-	if r := n.resources[id]; r != nil && r.Active() && document.Get(r.Last(), "operation") != "stop" {
-		n.unconfirmed[id] = r
-	}
-	delete(n.resources, id)
-}
-
-// Unconfirmed returns the resources that were active when their history was deleted, and
-// for which no later result has arrived. They are probably still running.
-func (n *Node) Unconfirmed() []*Resource {
-	var list []*Resource
-	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {
-		list = append(list, n.unconfirmed[id])
 	}
 	return list
 }
@@ -180,6 +167,7 @@ func (n *Node) Know(id string, a lrmd.Agent) *Resource {
 		n.resources[id] = r
 	}
 	r.Agent = a
+	n.copyInstance(r)
 	return r
 }
 
@@ -191,6 +179,8 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r.markIfNeverActive(res, records)
 	r.annotate(res, records)
 	r.Given = op.Params
+	n.instances.Observe(res)
+	n.copyInstance(r)
 	for _, e := range records {
 		r.store(e)
 	}
@@ -210,29 +200,10 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	switch {
 	case op.Interval > 0:
 		r.Recurring[key] = op
-	case (op.Action == "start" || op.Action == "reload" || op.Action == "reload-agent" || op.Action == "migrate_from") && ok:
-		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
-	case r.Started == nil && suggestsActive(res):
-		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
 	case op.Action == "stop" && ok:
-		r.Started = nil
 		clear(r.Recurring)
 	}
 	return records
-}
-
-// suggestsActive reports whether a result shows that the resource may be active with the
-// operation's parameters. That is so if a probe found the resource running, or if a start
-// failed or timed out halfway. It returns false for a successful start.
-func suggestsActive(res lrmd.Result) bool {
-	switch res.Op.Action {
-	case "monitor":
-		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning &&
-			slices.Contains(conclusiveExitCodes, res.ExitCode)
-	case "start", "migrate_from":
-		return res.ExitCode == outcome.GenericError
-	}
-	return false
 }
 
 // markIfNeverActive tracks whether the resource was ever seen active on this node. If a stop
@@ -243,7 +214,7 @@ func (r *Resource) markIfNeverActive(res lrmd.Result, records []*etree.Element) 
 	switch pending := res.Status == lrmd.StatusPending; {
 	case res.Op.Action == "monitor" && res.Op.Interval == 0:
 		if !pending {
-			r.probeInconclusive = cannotRun(res)
+			r.probeInconclusive = cannotRun(res) && r.StartedBy == lrmd.Agent{}
 		}
 	case res.Op.Action != "stop":
 		r.probeInconclusive = false
@@ -294,17 +265,6 @@ var conclusiveExitCodes = []lrmd.ExitCode{
 	outcome.OK, outcome.NotRunning, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted,
 }
 
-// InstanceParams returns params without the meta-attributes that the cluster adds.
-func InstanceParams(params map[string]string) map[string]string {
-	out := map[string]string{}
-	for k, v := range params {
-		if !strings.HasPrefix(k, "CRM_meta_") && k != "crm_feature_set" {
-			out[k] = v
-		}
-	}
-	return out
-}
-
 // Restore rebuilds the history from a snapshot of the executor. Operations that are still
 // running become pending records.
 //
@@ -317,24 +277,20 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	results := slices.Clone(snap.Results)
 	slices.SortStableFunc(results, func(a, b lrmd.Result) int { return a.CallID - b.CallID })
+	n.instances.Merge(snap.Instances...) // the records of failed stops depend on the instances
+	for _, res := range results {
+		n.restoreResult(res, old)
+	}
+	n.instances.Merge(snap.Instances...) // the executor has seen more results than it has kept
 	// Add running operations last, so that their pending records replace the previous
 	// results, which may no longer be true.
 	for _, op := range snap.InFlight {
 		if op.Interval == 0 && op.Action != "notify" {
-			results = append(results, Pending(op, time.Time{}))
-		}
-	}
-	for _, res := range results {
-		if res.Status == lrmd.StatusCancelled {
-			continue
-		}
-		for _, e := range n.Add(res, OriginRefresh, nil) {
-			if was := old[document.ID(e)]; was != nil && sameRun(was, e) {
-				n.resources[res.Op.Resource].Records[document.ID(e)] = document.Clone(was)
-			}
+			n.restoreResult(Pending(op, time.Time{}), old)
 		}
 	}
 	for _, r := range n.resources {
+		n.copyInstance(r)
 		clear(r.Recurring)
 	}
 	for _, op := range snap.Recurring {
@@ -345,6 +301,18 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		r.dropStaleMonitors()
 	}
 	n.KeepLocks(state)
+}
+
+// restoreResult adds a result, and keeps those of the old records that describe the same run.
+func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
+	if res.Status == lrmd.StatusCancelled {
+		return
+	}
+	for _, e := range n.Add(res, OriginRefresh, nil) {
+		if was := old[document.ID(e)]; was != nil && sameRun(was, e) {
+			n.resources[res.Op.Resource].Records[document.ID(e)] = document.Clone(was)
+		}
+	}
 }
 
 // KeepLocks copies the shutdown locks from a node_state element into the history.

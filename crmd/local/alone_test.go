@@ -129,6 +129,7 @@ func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	}
 	v.Root = root
 	l := New(v)
+	l.Now.Wall = time.Unix(1600000000, 0)
 	l.Shutdown(7)
 	for _, a := range v.Take() {
 		if _, leaves := a.(step.LeaveGroup); leaves {
@@ -138,7 +139,7 @@ func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	ip := lrmd.Op{Resource: "ip", Agent: lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Action: "start", UserData: "1:1:0:0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f"}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{{Op: ip, CallID: 3}}})
 	l.Timer(timerAlone) // no DC appears in time
-	if got, want := runStops(l), []string{"stop ip " + time.Minute.String()}; !slices.Equal(got, want) || !l.Left() {
+	if got, want := runStops(l), []string{"stop ip 20s"}; !slices.Equal(got, want) || !l.Left() {
 		t.Errorf("%q, want %q; left %v", got, want, l.Left())
 	}
 	// If the executor never answers, the node leaves without its snapshot.

@@ -124,13 +124,13 @@ func (l *machine) invokeOp(op lrmd.Op) {
 	if op.Interval == 0 {
 		l.lastRequested[op.Resource] = op.UserData
 	}
-	if r := l.history.Resource(op.Resource); r != nil && r.Started != nil {
+	if i, known := l.history.Instance(op.Resource); known {
 		// The configuration may name another agent or other parameters by now.
 		switch op.Action {
 		case "stop":
-			op.Agent, op.Params = r.StartedBy, stopParams(op.Params, r.Started)
+			op.Agent, op.Params = i.Agent, stopParams(op.Params, i.Params)
 		case "demote", "notify":
-			op.Agent = r.StartedBy
+			op.Agent = i.Agent
 		}
 	}
 	if l.on != 0 && isActivating(op.Action) {
@@ -241,7 +241,8 @@ func (l *machine) resourcesWithHistory() map[string]bool {
 // stopParams returns the parameters of a stop. As in Pacemaker, the instance parameters come from the
 // start, and only the meta-attributes come from the stop itself.
 func stopParams(given, started map[string]string) map[string]string {
-	out := maps.Clone(started)
+	out := map[string]string{}
+	maps.Copy(out, started)
 	for k, v := range given {
 		if strings.HasPrefix(k, "CRM_meta_") || k == "crm_feature_set" {
 			out[k] = v

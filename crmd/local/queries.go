@@ -62,10 +62,10 @@ func (l *machine) isFrozenForWatchdog() bool {
 }
 
 // hasStrays reports whether any stray resource still needs a probe. A stray is a resource
-// that a former executor left running.
+// that may be active although a refresh or a restart of the executor has erased its results.
 func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
 
-// isStray reports whether a resource from a former executor is still configured and has no
+// isStray reports whether a stray resource is still configured and has no
 // operation result yet.
 func (l *Node) isStray(id string) bool {
 	r := l.history.Resource(id)
@@ -94,7 +94,7 @@ func (l *Node) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobedResources lists the configured resources that a former executor left running.
+// unprobedResources lists the configured stray resources.
 // It omits resources about which this controller has newer information.
 func (l *Node) unprobedResources() []string {
 	known := l.possiblyActive()

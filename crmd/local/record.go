@@ -65,7 +65,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		l.ack(l.withOriginalKey(res).Op.UserData, res.ExitReason, cib.Version{})
 		return
 	}
-	l.storeResult(res)
+	changed := l.storeResult(res)
 	delete(l.unfinishedOps, res.Op.UserData)
 	_, waited := l.accepted[res.Op.UserData]
 	delete(l.accepted, res.Op.UserData)
@@ -74,6 +74,9 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		l.unacknowledged[res.Op.UserData] = true
 	}
 	l.calls = max(l.calls, res.CallID)
+	if res.Lost && res.CallID > 0 && !changed && !waited {
+		return // A retried request has brought the result that the snapshot already had.
+	}
 	if l.repeatIfLost(res) {
 		return
 	}
@@ -103,12 +106,24 @@ func (l *machine) dropCanceled(op lrmd.Op) {
 	if r == nil {
 		return
 	}
+	if op.Interval == 0 {
+		l.withdrawRecord(r, op, nil)
+		return
+	}
 	for id, rec := range r.Records { // at most one matches
 		if history.IsPending(rec) && document.Get(rec, "transition-key") == op.UserData {
 			l.history.ForgetRecord(op.Resource, id)
 			l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
 		}
 	}
+}
+
+// withdrawRecord removes the pending record of an operation that did not run, and restores the
+// record that it replaced.
+func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.Version, error)) {
+	r.Withdraw(op)
+	path := view.HistoryPath(l.uuid, op.Resource)
+	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
 // record writes a result to the CIB, where the DC reads it.

@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 )
@@ -91,9 +89,7 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 	delete(l.unfinishedOps, op.UserData)
 	tell := func(v cib.Version, _ error) { l.ack(op.UserData, cause.Error(), v) }
 	if r := l.history.Resource(op.Resource); r != nil {
-		r.Withdraw(op)
-		path := view.HistoryPath(l.uuid, op.Resource)
-		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, tell)
+		l.withdrawRecord(r, op, tell)
 	} else {
 		tell(cib.Version{}, nil)
 	}

@@ -78,8 +78,7 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 
 // splitLostResults separates from an executor's snapshot the results that the controller still
 // has to handle. These are mainly the results of operations that were lost when the executor
-// died. A lost operation that the executor never acknowledged is dropped, because crmd/engine
-// submits that operation again.
+// died.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
@@ -88,14 +87,13 @@ func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost
 		_, handed := l.unacknowledged[r.Op.UserData]
 		_, again := l.repeated[r.Op.UserData]
 		switch {
-		case r.Lost && handed:
 		case precedesProbeIn(snap, r.Op):
 			lost = append(lost, r)
 		case again && waited:
 			// The result of a repeated operation must go through LRMResult, which restores the
 			// transition key that the DC is waiting for.
 			lost = append(lost, r)
-		case r.Lost && (waited || !l.ready && l.mayRepeat(r.Op, r.Op.UserData)):
+		case r.Lost && (waited || handed || !l.ready && l.mayRepeat(r.Op, r.Op.UserData)):
 			lost = append(lost, r)
 		default:
 			kept.Results = append(kept.Results, r)

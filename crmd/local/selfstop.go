@@ -29,7 +29,7 @@ type selfStop struct {
 	tried        map[string]bool        // resources whose stop was ordered
 	failed       map[string]bool        // resources whose stop failed
 	failedGuests map[string]bool        // guest nodes in which a stop failed
-	held         map[string]bool        // resources whose stop was blocked by a failed stop; only a graph may stop them
+	held         map[string]bool        // resources whose stop the scheduler has blocked; only a graph may stop them
 	outdated     bool                   // a stop has failed since the graph was computed
 }
 
@@ -71,13 +71,8 @@ func (l *Node) endStep(key string, ok bool) {
 
 // replanStops replaces a graph that a failed stop has blocked.
 func (l *Node) replanStops() {
-	s := &l.selfStop
-	for _, synapse := range s.waiting {
-		for _, a := range synapse.Actions {
-			if a.Operation == "stop" && a.Primitive != nil && a.OnNode == l.name {
-				s.held[a.Primitive.ID] = true
-			}
-		}
+	for _, id := range l.waitingStops() {
+		l.selfStop.held[id] = true
 	}
 	l.planStops()
 }
@@ -215,9 +210,9 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
 	// At worst, the operation is queued behind all other operations of the executor.
-	wait := op.Timeout + time.Second
+	wait := op.StartDelay + op.Timeout + time.Second
 	for _, other := range m.unfinishedOps {
-		wait += other.Timeout
+		wait += other.StartDelay + other.Timeout
 	}
 	s.running[op.UserData] = runningStep{id: id, node: m.name, resource: op.Resource, action: op.Action, until: l.Now.Mono + wait}
 	m.invokeOp(op)

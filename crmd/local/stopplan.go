@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/selfstop"
 	"github.com/quorate/quorate/crmd/step"
@@ -41,6 +42,38 @@ func (l *Node) planStops() {
 			s.open[a.ID] = true
 		}
 	}
+	l.holdUnplanned(host.Active)
+}
+
+// holdUnplanned keeps the configured resources running that the scheduler refuses to stop, for
+// example because a blocked resource needs them. It does so only if the other nodes will
+// wait for a fencing. Otherwise they start those resources, which then must not run here.
+func (l *Node) holdUnplanned(active []selfstop.Resource) {
+	if l.fenced || !l.Options.Bool("stonith-enabled") {
+		return
+	}
+	planned := map[string]bool{}
+	for _, id := range l.waitingStops() {
+		planned[status.StripInstance(id)] = true
+	}
+	for _, r := range active {
+		if !planned[status.StripInstance(r.ID)] && (l.primitive(r.ID) != nil || l.inBundle(r.ID)) {
+			l.selfStop.held[r.ID] = true
+		}
+	}
+}
+
+// waitingStops returns this node's resources whose planned stop has not been fired.
+func (l *Node) waitingStops() []string {
+	var ids []string
+	for _, synapse := range l.selfStop.waiting {
+		for _, a := range synapse.Actions {
+			if a.Operation == "stop" && a.Primitive != nil && a.OnNode == l.name {
+				ids = append(ids, a.Primitive.ID)
+			}
+		}
+	}
+	return ids
 }
 
 // describeForStop describes the resources of a machine for the scheduler.
@@ -51,10 +84,17 @@ func (l *Node) describeForStop(m *machine) selfstop.Node {
 			ID:         r.ID,
 			Agent:      r.Agent,
 			Promoted:   history.MayBePromoted(r.Last()),
-			StopFailed: m == l.machine && l.selfStop.failed[r.ID],
+			StopFailed: m == l.machine && l.isStopBlocked(r),
 		})
 	}
 	return n
+}
+
+// isStopBlocked reports whether a resource's stop has failed and will not be tried again.
+func (l *Node) isStopBlocked(r *history.Resource) bool {
+	last := r.Last()
+	failedEarlier := document.Get(last, "operation") == "stop" && !history.IsPending(last)
+	return l.selfStop.failed[r.ID] || failedEarlier && !l.mustStop(r.ID)
 }
 
 // describeUnprobed describes the unprobed resources for the scheduler. Only their names are

@@ -1,0 +1,105 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// withAndWithout runs a scenario twice: as a control, and with its decisive ingredient.
+func withAndWithout(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
+	t.Run("control", func(t *testing.T) { scenario(t, false) })
+	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
+}
+
+func TestStopAfterRefreshDuringPromotionGetsTheOldParameters(t *testing.T) {
+	state := func(value string) string {
+		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
+	}
+	scenario := func(t *testing.T, disturb func(c *cluster, n *simNode)) {
+		const head = `<primitive id="db" class="ocf" provider="pacemaker" type="Stateful">`
+		config := strings.Replace(withPromotable(fencedConfig(), ""), head, head+state("old"), 1)
+		c := newCluster(t, 8, 3, config).bootAndSettle()
+		c.runFor(30 * time.Second)
+		c.slow["db promote"] = 10 * time.Second
+		c.banPromoted()
+		c.runFor(3 * time.Second)
+		n := c.nodeRunning(promotedOf(cloned))
+		c.awaitAgent(n, cloned, "promote", time.Second)
+		disturb(c, n)
+		c.runFor(time.Minute)
+		c.slow["db stop"] = time.Second
+		c.modify("resources", `<clone id="dbs"><primitive id="db">`+state("new")+`</primitive></clone>`)
+		c.setAttr(n.name, "standby", "on")
+		if op := c.awaitAgent(n, cloned, "stop", time.Minute); op.Params["state"] != "old" {
+			t.Fatalf("db was started with state=old and is stopped with state=%s", op.Params["state"])
+		}
+	}
+	t.Run("control", func(t *testing.T) { scenario(t, func(*cluster, *simNode) {}) })
+	t.Run("refresh", func(t *testing.T) { scenario(t, func(c *cluster, _ *simNode) { c.startRefresh("") }) })
+	t.Run("executor restart", func(t *testing.T) { scenario(t, func(_ *cluster, n *simNode) { n.restartExecutorInOrder() }) })
+}
+
+// r0OnNode1 runs r0 on node1 and everything else on node2. The DC is node3.
+func r0OnNode1() string {
+	return preferNode(preferNode(fencedConfig(), "node1", "r0"), "node2", "r1", "r2", "fence")
+}
+
+// A running resource begins to fail its monitor and its stop, and the administrator refreshes it.
+func TestFailedStopAfterRefreshStillCountsAsActive(t *testing.T) {
+	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
+		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+		c.runFor(time.Second)
+		c.failures["r0 monitor node1"], c.failures["r0 stop node1"] = 1, 1
+		if refresh {
+			c.startRefresh("r0")
+		}
+		c.runFor(30 * time.Minute)
+		if c.fenced["node1"] == 0 {
+			t.Fatalf("the stop of a running resource failed, and node1 was not fenced; r0 is on %q", c.runningOn("r0"))
+		}
+	})
+}
+
+// After a refresh, only the controller's memory says that r0 runs until the probe has ended. A node that is
+// cut off from its storage must stop r0 or reset itself before it leaves cleanly.
+func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
+	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
+		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)
+		c := newCluster(t, 2, 3, config).bootAndSettle()
+		c.runFor(time.Second)
+		c.slow["r0 monitor"] = 15 * time.Second
+		c.startRefresh("r0")
+		c.runFor(time.Second)
+		clear(c.slow)
+		if restart {
+			c.killCRM(0, 100*time.Millisecond)
+		}
+		c.runFor(time.Second)
+		n := c.nodes[0]
+		c.fenceAsOperator(0)
+		c.waitFor("the exit of the controller", time.Minute, func() bool { return !n.crm })
+		c.runFor(30 * time.Second)
+		if n.up && n.lrm.active["r0"] {
+			t.Fatalf("node1 left with r0 active (%d resets); r0 is on %q", c.resets, c.runningOn("r0"))
+		}
+	})
+}
+
+// A probe that cannot check a resource does not make the cluster start a second copy, which the
+// cluster's checker would report.
+func TestUncheckedResourceIsStoppedAfterARefresh(t *testing.T) {
+	for _, exit := range []int{2, 5} {
+		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+		c.runFor(time.Second)
+		c.failures["r0 monitor node1"] = exit
+		c.startRefresh("r0")
+		c.runFor(time.Second)
+		if c.countLogged("node1 stopped r0") == 0 {
+			t.Errorf("r0 was not stopped after its probe returned %d", exit)
+		}
+	}
+}

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// This file handles the knowledge about active resources that outlives their history.
+
+// Instance returns the agent and parameters that a resource may be running with. It returns
+// false if the resource is not known to have been started or found on this node.
+func (n *Node) Instance(id string) (lrmd.Instance, bool) {
+	i := n.instances[id]
+	return i, i.Known()
+}
+
+// copyInstance updates the fields of r that mirror its instance.
+func (n *Node) copyInstance(r *Resource) {
+	i := n.instances[r.ID]
+	r.Started, r.StartedBy = i.Params, i.Agent
+}
+
+// Forget deletes the history of a resource. Forgetting a failed stop also confirms that the
+// resource is no longer active.
+func (n *Node) Forget(id string) {
+	if r := n.resources[id]; r != nil && r.Active() {
+		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
+			n.unconfirmed[id] = r
+		}
+	}
+	delete(n.resources, id)
+}
+
+// Unconfirmed returns the resources that were active when their history was deleted, and
+// for which no later result has arrived. They are probably still running.
+func (n *Node) Unconfirmed() []*Resource {
+	var list []*Resource
+	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {
+		list = append(list, n.unconfirmed[id])
+	}
+	return list
+}
+
+// InstanceParams returns params without the meta-attributes that the cluster adds.
+func InstanceParams(params map[string]string) map[string]string { return lrmd.InstanceParams(params) }
