@@ -79,10 +79,32 @@ func (l *Node) shutDownAlone() {
 		l.leave("the executor has not reported which resources are running")
 		return
 	}
-	if l.DC != (messaging.MemberID{}) && l.joined > 0 && !l.isColdStart() {
+	switch {
+	case l.isColdStart():
+	case l.hasDC():
+		return
+	case l.Now.Mono < l.dcWait.until:
+		l.Emit(step.SetTimer{Name: timerAlone, At: l.dcWait.until})
 		return
 	}
 	l.alone = true
 	l.Log(step.Warn, "no DC can drain this node; stopping its resources without a DC")
 	l.stopAll()
+}
+
+// A dcWait measures how long a node has been without a DC. An election or a join must not make
+// the node stop its resources alone, because it cannot keep orders that involve other nodes.
+type dcWait struct {
+	hadDC bool          // the node had a DC after the previous event
+	until time.Duration // when the wait since the last loss of a DC ends
+}
+
+func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
+
+// trackDC must be called after each event.
+func (l *Node) trackDC() {
+	if l.dcWait.hadDC && !l.hasDC() {
+		l.dcWait.until = l.Now.Mono + dcWaitTimeout
+	}
+	l.dcWait.hadDC = l.hasDC()
 }

@@ -58,6 +58,7 @@ func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 // Proceed sends this node's history once the DC has accepted the node and the executor has sent its
 // snapshot.
 func (l *Node) Proceed() {
+	defer l.trackDC()
 	l.runDelayed()
 	l.continueDeparture()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {

@@ -17,7 +17,7 @@ import (
 // A Node is the part of the controller that runs on every node, whether or not it is the DC.
 type Node struct {
 	*machine
-	strays  []string           // resources that a former executor left running
+	strays  []string           // resources that may be active although the snapshot had no result for them
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
 	early         []deferredRun
@@ -43,6 +43,7 @@ type Node struct {
 	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC
 	withdrawing             bool          // this node stops its resources because its CIB daemon is unusable
 	departure               *departure    // set while a clean exit waits for the self-fencing records
+	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
 	fenced                  bool                 // this node has heard of its own fencing, and stops everything

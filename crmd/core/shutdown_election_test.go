@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// While node1 waits for r1 to stop on node2, the DC's controller is killed. The election takes a few
+// milliseconds, and the decisive ingredient is that they include the instant 5 s after the shutdown request.
+func TestShutdownDuringElectionKeepsOrderAcrossNodes(t *testing.T) {
+	for name, after := range map[string]time.Duration{"control": 4900 * time.Millisecond, "election at 5s": 4996 * time.Millisecond} {
+		t.Run(name, func(t *testing.T) {
+			config := strings.Replace(r0OnNode1(), "</constraints>", `<rsc_order id="o9" first="r0" then="r1"/></constraints>`, 1)
+			c := newCluster(t, 2, 3, config).bootAndSettle()
+			c.runFor(time.Second)
+			dc := c.dc()
+			c.slow["r1 stop"], c.slow["r0 stop"] = 15*time.Second, time.Second
+			c.nodes[0].shutDown()
+			c.runFor(after)
+			c.killCRM(dc.i, 100*time.Millisecond)
+			c.awaitAgent(c.nodes[0], "r0", "stop", time.Minute)
+			if c.nodes[1].lrm.active["r1"] {
+				t.Fatalf("r0 stops on node1 while r1 is active on node2")
+			}
+		})
+	}
+}
