@@ -59,9 +59,9 @@ type Event interface{ groupEvent() }
 type Message struct {
 	From MemberID
 	Body []byte
-	// Transitional is set if members have been lost but the [ConfigChange] that reports
-	// the loss has not been delivered yet. The lost members may have received earlier
-	// messages that this node will never receive.
+	// Transitional is true if the message is delivered after members were lost, but before the
+	// [ConfigChange] that reports the loss. The lost members may have received earlier messages
+	// that this node will never receive.
 	Transitional bool
 }
 

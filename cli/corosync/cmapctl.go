@@ -194,7 +194,7 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	value := e.Value
 	switch e.Type {
 	case "bin":
-		// Print the same heading as corosync's tool. With -q, it omits the key.
+		// Print the same heading as corosync's tool, which omits the key if -q is given.
 		head := e.Key + " ("
 		if c.quiet {
 			head = ""

@@ -73,8 +73,8 @@ func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longestDelay finds the longest of the delays stored in the keys PREFIX0.delay, PREFIX1.delay
-// and so on. It returns that delay, and its key without the word "delay".
+// longestDelay compares the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It returns the start
+// of the key that has the longest delay, such as "PREFIX1.", and that delay.
 func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)

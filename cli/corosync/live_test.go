@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// run runs one tool on the node under root.
+// run runs a tool's command line against the node whose files are in the root directory.
 func run(t *testing.T, root, line string) (out, errs string, code int) {
 	t.Helper()
 	var o, e bytes.Buffer

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// warnOfLowExpectedVotes warns if -e has lowered the expected votes while nodes were absent, or
-// can give quorum to a partition that had none. The argument is the view from before the change.
+// warnOfLowExpectedVotes warns that the -e option may allow a second quorate partition. It warns if
+// the option lowered the expected votes while nodes were absent. It also warns if the option can
+// make an inquorate partition quorate. The parameter is the quorum view from before the change.
 func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	isAbsent := func(n messaging.Node) bool { return !n.Member }
 	lowered := q.expected < before.ExpectedVotes
@@ -21,8 +22,9 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	}
 }
 
-// warnOfChangedVotes warns if -v has changed a node's votes, or was used in a partition without
-// quorum. The argument is the view from before the change.
+// warnOfChangedVotes warns that the -v option may allow a second quorate partition. It warns if the
+// option changed a node's votes or was used in an inquorate partition. The parameter is the quorum
+// view from before the change.
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {

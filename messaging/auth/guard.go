@@ -62,9 +62,9 @@ type Config struct {
 	Self messaging.NodeID
 	Key  Key
 	Rand io.Reader
-	// Known reports whether the given node may send from the given address. If Known is
-	// nil, every node may send from any address, and only the number of nodes is limited
-	// (to maxPeers).
+	// Known reports whether a node may send packets from the source address src. If the function is
+	// nil, every node may send from any address. The Guard then only limits the number of nodes to
+	// maxPeers.
 	Known func(from messaging.NodeID, src netip.Addr) bool
 	// Speaks is the range of protocol versions advertised in hellos. The zero value
 	// selects the range of this release.
@@ -98,14 +98,15 @@ type peer struct {
 	second    time.Duration      // start of the current one-second window
 }
 
-// A session is the receiver's state for one run (boot) of one sender's daemon.
+// A session is the receiver's state for one sender. A new session begins each time the sender's
+// daemon starts.
 type session struct {
 	boot  BootID
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// versions holds the protocol versions listed in the session's latest hello. The
-	// incompatible flag is set if this node supports none of them.
+	// versions holds the protocol versions from the sender's latest hello packet. The incompatible
+	// field is true if this node supports none of those versions.
 	versions     protocol.Range
 	incompatible bool
 }
@@ -258,8 +259,8 @@ type Opened struct {
 	// packet is not a replay and shows that the sender is alive. It is false for a hello
 	// whose sender has not completed the handshake.
 	Proven bool
-	// Believed is true if the sender of this hello has verified our boot ID and will
-	// accept our packets.
+	// Believed is true if the peer accepts this node's packets. That is the case once the peer's
+	// hello packet shows that the peer has verified this node's boot ID.
 	Believed bool
 	// NewBoot is true if this hello verified a new boot ID, which means that the peer has
 	// restarted or is seen for the first time.
@@ -399,10 +400,10 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// cipherFor returns the cipher for the packet's key epoch, which is the upper half of the
-// packet counter. In a new session, any epoch is allowed. Afterwards, only the current
-// epoch and the next one are. Key derivation is rate limited, because forged packets can
-// trigger it.
+// cipherFor returns the cipher that decrypts a packet. The cipher depends on the key epoch, which
+// is the upper half of the packet counter. A session's first packet may have any epoch. Later
+// packets must have the current epoch or the next epoch. Key derivation is rate limited, because
+// forged packets can trigger it.
 func (g *Guard) cipherFor(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
 	if s.win.top == 0 { // no packet of this session has been opened yet

@@ -26,8 +26,9 @@ const (
 // A hello is a handshake message. It always carries the sender's challenge and supported
 // protocol versions.
 //
-// Two more fields are zero until the sender can fill them in: the answer to the receiver's
-// latest challenge, and the receiver's verified boot ID.
+// A hello also carries the answer to the receiver's latest challenge, and the receiver's boot ID.
+// The answer is zero until the sender has received a challenge. The boot ID is zero until the
+// sender has verified it.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	verifiedBoot      BootID
@@ -92,9 +93,9 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 // challenge, the sender's boot ID is verified, and its previous boot ID is permanently
 // rejected. A new challenge is then generated, so that a replay of the answer is useless.
 //
-// This node must reply as long as the sender has not verified our boot ID. It must reply
-// once more to confirm that it has verified the sender's boot ID. The whole handshake
-// takes four hellos.
+// This node must reply to every hello until the sender has verified this node's boot ID. One more
+// reply then confirms that this node has verified the sender's boot ID. The whole handshake takes
+// four hellos.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()

@@ -35,7 +35,8 @@ func (g *Guard) Switch(k Key) error {
 	if g.sendKey.cluster == k.cluster {
 		return nil
 	}
-	// The counter is not reset, so the receivers' replay windows cover both keys.
+	// Keep the packet counter running across the key change, so that each receiver can use one
+	// replay window for both keys.
 	k = k.clone()
 	sealer, err := newAEAD(k, g.cfg.Self, g.boot, uint32(g.counter>>32))
 	if err != nil {

@@ -26,7 +26,7 @@ type Bus struct {
 	conn Conn
 	rpc  pb.BusClient
 	errs ipc.ErrorTable
-	// If reuse is set, process groups reuse their message buffers.
+	// reuse is true if process groups reuse their message buffers; see ReuseMemory.
 	reuse bool
 
 	mu     sync.Mutex
@@ -34,14 +34,15 @@ type Bus struct {
 	closed bool            // guarded by mu
 }
 
-// A Conn is a connection to the daemon: [ipc.DirectConn], or plain gRPC.
+// A Conn is a connection to the daemon. It is either an [ipc.DirectConn] or an ordinary gRPC client
+// connection.
 type Conn interface {
 	grpc.ClientConnInterface
 	io.Closer
 }
 
-// Dial returns a bus that uses the socket at path. It does not wait for the daemon;
-// calls fail with ipc.ErrUnavailable while the daemon is not running.
+// Dial returns a Bus that talks to the messaging daemon over a Unix socket. Dial does not wait for
+// the daemon. While the daemon is not running, calls on the Bus fail with ipc.ErrUnavailable.
 func Dial(path string, options ...ipc.DialOption) (*Bus, error) {
 	conn, err := ipc.DialDirect(path, options...)
 	if err != nil {
@@ -226,7 +227,8 @@ type watch struct {
 	err    error // set before ended is closed
 }
 
-// run receives views, replacing any unread view with the newer one.
+// run receives quorum views from the daemon. If the caller has not read the previous view yet, the
+// new view replaces it.
 func (w *watch) run(b *Bus, stream grpc.ServerStreamingClient[pb.WatchQuorumResponse]) {
 	defer close(w.ended)
 	for {

@@ -272,9 +272,9 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// A group must use a direct stream instead of gRPC, no matter which call options the
-// generated client adds. The test joins the CIB's group, because the server checks the
-// credentials of anyone who joins it.
+// A process group must bypass gRPC and use a direct stream, whatever call options the generated
+// gRPC client adds. The test uses the CIB's group, because joining that group also exercises the
+// server's credential check.
 func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

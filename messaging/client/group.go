@@ -43,8 +43,8 @@ type group struct {
 	read  *frame // buffer of the last event returned by Next, or nil
 }
 
-// An event is a group event that is queued for the caller. If buffers are reused, the
-// frame field holds the message's body.
+// An event is a process group event that waits for the caller to read it. If message buffers are
+// reused, the frame field is the buffer that holds the message's body.
 type event struct {
 	messaging.Event
 	frame *frame
@@ -175,9 +175,9 @@ func (g *group) receive() {
 	}
 }
 
-// receiveBatch receives a batch of events. The caller passes the previous batch,
-// so that its storage can be reused. If f is not nil, the message bodies are stored in f's
-// buffer.
+// receiveBatch receives the next batch of events from the daemon. It reuses the storage of the
+// previous batch, which the caller passes in. If the frame f is not nil, the message bodies are
+// stored in that frame's buffer.
 func (g *group) receiveBatch(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()

@@ -42,9 +42,9 @@ type Packer struct {
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 
-// New creates a Packer for the model zlib, lz4, lz4hc or zstd. Level 0 selects the
-// model's default, and levels above its maximum select the maximum. lz4 has no levels.
-// Threshold 0 selects [DefaultThreshold].
+// New creates a Packer. The model is the compression algorithm: zlib, lz4, lz4hc or zstd. A level
+// of 0 selects the algorithm's default, and a level that is too high selects its maximum. The lz4
+// algorithm ignores the level. A threshold of 0 selects [DefaultThreshold].
 func New(model string, level, threshold int) (*Packer, error) {
 	p := &Packer{threshold: threshold}
 	if threshold == 0 {

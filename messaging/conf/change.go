@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// isStartupOnly reports whether a key takes effect only at startup. A reload does not change such
-// a key. The path argument identifies the key's section.
+// isStartupOnly reports whether a key of corosync.conf is read only at startup, so that a reload
+// does not change it. The path parameter names the key's section, such as "totem.interface".
 func isStartupOnly(path, name string) bool {
 	switch path {
 	case "totem":

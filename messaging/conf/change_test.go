@@ -12,10 +12,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestDifferencesBetweenConfigurationsAreReported runs testdata/change. Each case has two
-// files, separated by a line of equal signs. "amend" prints what reloading the second file
-// changes on a node that runs the first. "compare" prints the differences that two nodes
-// would report.
+// TestDifferencesBetweenConfigurationsAreReported runs the cases in testdata/change. Each case has
+// an old and a new file, separated by a line of equal signs. The command "amend" prints the effect
+// of a reload from the old file to the new file. The command "compare" prints the differences that
+// two nodes with these files would report.
 func TestDifferencesBetweenConfigurationsAreReported(t *testing.T) {
 	datadriven.RunTest(t, "testdata/change", func(t *testing.T, d *datadriven.TestData) string {
 		first, second, ok := strings.Cut(d.Input, "\n====\n")

@@ -23,10 +23,10 @@ const (
 	// MinMTU and MaxMTU are the limits of the configurable packet sizes.
 	MinMTU = 576
 	MaxMTU = 65536
-	// DefaultToken is the token timeout for up to two nodes, and DefaultTokenCoefficient
-	// is added for each further node. Both are lower than corosync's defaults of 3000 ms
-	// and 650 ms, which date from when the token was corosync's only failure detector.
-	// Quorate also detects failures by monitoring its links.
+	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for
+	// each further node. The defaults in corosync, 3000 ms and 650 ms, date from when the token was
+	// its only failure detector. Quorate's defaults can be lower because Quorate also detects
+	// failures by monitoring its links.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )
@@ -79,8 +79,8 @@ type Config struct {
 	BlockUnlisted bool
 	ClearHighBit  bool
 	NetMTU        int
-	// KnetMTU is a fixed packet size, which disables path MTU discovery. It is 0 if not
-	// set. ProbeEvery is the interval of path MTU discovery in seconds.
+	// KnetMTU is a fixed packet size, or 0 if none is set. A fixed size disables path MTU
+	// discovery. ProbeEvery is the number of seconds between runs of path MTU discovery.
 	KnetMTU     int
 	ProbeEvery  Number
 	Compression Compression
@@ -191,7 +191,8 @@ type Logging struct {
 	Blackbox  bool // enable the flight recorder
 }
 
-// A Warning is a warning about one line of the file.
+// A Warning describes a problem on one line of corosync.conf that does not stop the file from
+// loading.
 type Warning struct {
 	File string
 	Line int

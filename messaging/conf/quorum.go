@@ -211,8 +211,8 @@ func (c *Config) countVotes() (nodes, sum uint32) {
 	return uint32(len(c.Nodes)), sum
 }
 
-// DeviceVotes returns the votes of the device. The default is one less than the number
-// of nodes, so that one node and the device are quorate.
+// DeviceVotes returns the number of votes of the quorum device. The default is the number of nodes
+// minus one, so that any single node is quorate together with the device.
 func (c *Config) DeviceVotes() uint32 {
 	d := c.Quorum.Device
 	nodes, _ := c.countVotes()
@@ -225,10 +225,9 @@ func (c *Config) DeviceVotes() uint32 {
 	return max(nodes, 1) - 1
 }
 
-// ExpectedVotes returns the configured expected votes, including those of the quorum
-// device. In contrast, corosync leaves an explicit device.votes out of the sum until it
-// has seen all nodes. During that time, it can make both halves of a split cluster
-// quorate.
+// ExpectedVotes returns the configured expected votes, including the votes of the quorum device.
+// This differs from corosync, which leaves an explicit device.votes setting out of the sum until
+// all nodes have been seen. With that smaller sum, both halves of a split cluster can be quorate.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)

@@ -54,9 +54,9 @@ func (c *Config) isTwoNode() bool {
 	return c.Quorum.TwoNode && len(c.Nodes) <= 2
 }
 
-// waitsForAll reports whether wait_for_all is set or implied. Unlike in corosync,
-// last_man_standing implies it, because restarted nodes have forgotten that the expected votes
-// were lowered.
+// waitsForAll reports whether wait_for_all is set or implied by another option. Unlike in corosync,
+// last_man_standing implies wait_for_all. The reason is that last_man_standing lowers the expected
+// votes, and a node forgets that change when it restarts.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1
@@ -65,8 +65,8 @@ func (c *Config) waitsForAll() bool {
 	return c.isTwoNode() || c.Quorum.LastManStanding && nodes == sum
 }
 
-// warnOfSecondQuorum warns about settings that allow two quorate partitions. It leaves out
-// two_node, whose purpose that is.
+// warnOfSecondQuorum warns about settings that allow two quorate partitions. It does not warn about
+// two_node, because that option allows two quorate partitions by design.
 func (b *builder) warnOfSecondQuorum() {
 	c, q := b.cfg, &b.cfg.Quorum
 	nodes, sum := c.countVotes()

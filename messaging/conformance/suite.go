@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Bus is a bus and its administrative operations.
+// A Bus combines the client interface and the administrative interface of a messaging daemon.
 type Bus interface {
 	messaging.Bus
 	messaging.Admin

@@ -31,7 +31,7 @@ var ErrMalformed = errors.New("cpg: malformed message")
 // A Kind is the type of a group message.
 type Kind byte
 
-// The message kinds that other packages can distinguish.
+// These are the message kinds that [KindOf] reports to other packages.
 const (
 	KindJoin  Kind = kindJoin
 	KindLeave Kind = kindLeave
@@ -61,15 +61,14 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// Each entry of type local in a node's sync message describes one group member on that
-// node.
+// A local describes one group member on the node that sends a sync message.
 type local struct {
 	client uint64
 	pid    uint32
 	group  string
 }
 
-// A message is one decoded message.
+// A message is the decoded form of a process group message.
 type message struct {
 	kind   byte
 	client uint64

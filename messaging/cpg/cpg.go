@@ -140,14 +140,16 @@ func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error
 // goroutine.
 type Packed struct{ *messaging.Message }
 
-// ServiceMessage wraps an ordered message of the layer above.
+// ServiceMessage encodes a message that the layer above wants to multicast in the total order. Each
+// node receives the body as a [Service] action.
 func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// Transitional records which nodes move on to the next ring. From this point,
-// deliveries may have gaps, and the other nodes may see different messages. The members
-// on those nodes are therefore removed immediately, which prevents this failure:
+// Transitional records which nodes continue into the next ring together with this node. From this
+// point, this node may miss messages, and the departed nodes may see different messages.
+// Transitional therefore removes the group members on the departed nodes immediately. That prevents
+// this failure:
 //
 //  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, then a client
 //     on node 3 joins its group. Node 3 never receives the message and delivers the
@@ -189,14 +191,14 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word returns this node's sync message for the current synchronization round, with new
-// opaque data. It is for callers that have delayed sending the message that
-// [Core.Regular] returned.
+// Word returns this node's sync message for the current synchronization round. The extra parameter
+// is opaque data to include in the message. Use Word to get an up-to-date replacement if the
+// message from [Core.Regular] was not sent immediately.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
 
-// dropUnknown removes the group members whose nodes are not in the set c.known.
+// dropUnknown removes each group member whose node is missing from the Core.known map.
 func (c *Core) dropUnknown() {
 	for _, name := range slices.Sorted(maps.Keys(c.groups)) {
 		for _, id := range c.sortedMembers(name) {

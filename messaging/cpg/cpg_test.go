@@ -149,10 +149,9 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Choose a gap: a message that none of these nodes has received. Its sender
-			// must be outside this set of nodes. The nodes deliver all messages before the
-			// gap. After the transitional configuration, they also deliver the later
-			// messages that they sent themselves.
+			// Choose a message that these nodes will never receive (the gap). None of them may have
+			// sent or already received that message. The nodes deliver all messages before the gap.
+			// After the transitional configuration, they also deliver their own later messages.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -281,10 +280,10 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks that all clients that saw the same two consecutive views saw the
 // same messages between them.
 //
-// The first view is identified only by its ring and members, because its joined and left
-// lists differ between the sides of a merge. The second view is also identified by its
-// joined and left lists. Those lists matter when nodes separate and merge again before a
-// round ends: the nodes then have the same members, but see each other leave and join.
+// The first view is identified only by its ring and members, because the two sides of a merge have
+// different Joined and Left lists. The second view is also identified by its Joined and Left lists.
+// Those lists matter when nodes separate and merge again before a synchronization round ends. The
+// nodes then have the same members, but each sees the other leave and join.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}

@@ -23,13 +23,14 @@
 // round end (totem.Config.HoldForSync). So no other message is delivered during a
 // round, and this package never has to queue any.
 //
-// A node that sends something else anyway, or whose sync message cannot be decoded, is
-// [Refused]. All nodes see the same bytes at the same point, so they reach that
-// decision independently. The round then never ends, and the layer above must exclude
-// the node from the ring.
+// If a node sends another message during a round, or sends a sync message that cannot be decoded,
+// the core emits a [Refused] action. All nodes see the same bytes at the same point, so they all
+// refuse that node. The round then never ends, and the layer above must exclude the node from the
+// ring.
 //
-// As a result, members that see the same two consecutive changes of their group, with
-// the same joined and left lists in the second, have seen the same messages in between.
+// These rules guarantee virtual synchrony. Suppose that two members see the same two consecutive
+// changes of their group, and that the second change has the same Joined and Left lists for both.
+// The members have then seen the same messages between those changes.
 //
 // # Message format
 //

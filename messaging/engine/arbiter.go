@@ -12,8 +12,9 @@ import (
 
 // An expiringArbiter is an [Arbiter] whose vote is valid for a limited time.
 type expiringArbiter interface {
-	// VoteExpired reports whether that time has passed. It is called from any goroutine, and must
-	// be right even if the process was paused and the arbiter has not run since.
+	// VoteExpired reports whether the device's vote has expired. It may be called from any
+	// goroutine. The result must be correct even if the Arbiter has not run since the process was
+	// paused.
 	VoteExpired() bool
 }
 
@@ -46,8 +47,8 @@ func (e *Engine) runArbiter(ctx context.Context) {
 }
 
 // reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum
-// device. The old device's vote is withdrawn before that device stops, because another partition
-// can get the vote from then on.
+// device. Once the old device stops, another partition can get its vote. The vote is therefore
+// withdrawn before the device is stopped.
 func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	if d.Key == e.cfg.Device.Key {
 		e.handleQuorumActions(e.votes.Reconfigure(q))
@@ -94,9 +95,10 @@ func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 	e.handleQuorumActions(e.votes.Poll(cast))
 }
 
-// denyPreviousView takes quorum from the previous ring's view, which stays in effect during a
-// synchronization. It is called when this node does not have the device's vote, and has an effect
-// if either ring depends on that vote.
+// denyPreviousView marks the previous ring's quorum view as inquorate. That view is still the
+// published view while the new ring synchronizes. The engine calls this method when this node does
+// not have the quorum device's vote. The call has no effect unless one of the two rings needs that
+// vote for quorum.
 func (e *Engine) denyPreviousView() {
 	if e.countedRing != e.ring && (e.votes.DeviceDecides(e.ringSet) || e.votes.DeviceDecides(e.countedSet)) {
 		e.arbitration.denied = true
@@ -111,8 +113,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether the published view depends on a vote that can
-// expire. During a synchronization, the answer for the previous view still applies.
+// trackDecisiveVote records whether the published quorum view depends on a quorum device's vote
+// that can expire. It does nothing while a new ring synchronizes, because the previous view is then
+// still published.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return
@@ -125,8 +128,8 @@ func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	}
 }
 
-// hasDecisiveVoteExpired reports whether the view depends on a vote that has expired. It does not
-// need the engine's lock.
+// hasDecisiveVoteExpired reports whether the published quorum view depends on a quorum device's
+// vote that has expired. The caller need not hold the engine's lock.
 func (e *Engine) hasDecisiveVoteExpired() bool {
 	arbiter := e.arbitration.decisive.Load()
 	return arbiter != nil && (*arbiter).VoteExpired()

@@ -79,7 +79,8 @@ func (w *witness) attach(c *engine.Config) {
 	c.Device.Arbiter = &witnessClient{w: w, id: c.Self, core: qdevice.New(cfg)}
 }
 
-// A witnessClient drives a client's state machine as package qdevice/client does.
+// A witnessClient is an in-memory arbitration client. It drives a qdevice.Core in the same way as
+// package qdevice/client.
 type witnessClient struct {
 	w    *witness
 	id   messaging.NodeID
@@ -158,9 +159,9 @@ func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
 
 const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
 
-// Two nodes split, and the server votes for node 1. Node 1 then loses the server and must
-// drop the vote. The server moves the vote to node 2, which is still waiting for the lease and
-// has therefore not begun to wait for all nodes.
+// Two nodes split, and the arbitration server votes for node 1. Node 1 then loses its connection to
+// the server and must drop the vote. The server moves the vote to node 2. At that time, node 2 is
+// still waiting for node 1's lease to expire, so wait_for_all does not hold node 2 back yet.
 func TestNodeThatLosesTheServerDropsItsVote(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -276,7 +277,8 @@ func isQuorate(t *testing.T, l *conformance.Lab, id messaging.NodeID) bool {
 	return s.View.Quorate
 }
 
-// Nothing renews the vote of a device that a reload has stopped, so another partition can get it.
+// When a reload stops a quorum device, the node must drop that device's vote. Nothing renews the
+// vote any more, so another partition can get it.
 func TestReplacedDeviceHasNoVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -294,7 +296,8 @@ func TestReplacedDeviceHasNoVote(t *testing.T) {
 	})
 }
 
-// After a pause, readers can run before the device has withdrawn its expired vote.
+// An expired vote must not give quorum, even before the quorum device has withdrawn it. After the
+// process has been paused, a client may read the quorum view before the device runs again.
 func TestExpiredVoteGivesNoQuorumBeforeItIsWithdrawn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -308,7 +311,8 @@ func TestExpiredVoteGivesNoQuorumBeforeItIsWithdrawn(t *testing.T) {
 		if isQuorate(t, l, 1) {
 			t.Error("node 1 is quorate with an expired vote")
 		}
-		// A watch that has seen the expiry must also see a late renewal.
+		// The quorum watch has seen the vote expire. It must also see that the vote is renewed
+		// later.
 		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
 		l.Await(1, true, 1)
 	})

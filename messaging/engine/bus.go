@@ -23,15 +23,14 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxMemberBacklog limits the total size of the messages that one member has submitted and
-	// that the ring has not accepted yet. A single message that is larger than the limit
-	// is accepted, but uses the whole allowance. Queued messages delay later ones, so the
-	// limit is only as much as a few token visits can send.
+	// maxMemberBacklog limits the bytes that one group member may have waiting for the ring. A
+	// single message that is larger than the limit is accepted, but uses the whole allowance.
+	// Queued messages delay later messages, so the limit is only what the node can send in a few
+	// token visits.
 	maxMemberBacklog = 1 << 20
-	// maxWaiting limits the total size of the messages from all members that the ring has
-	// not accepted yet. The limit matters while the ring is synchronizing or has lost the
-	// token, because all messages must then wait in the engine. It leaves room for two
-	// messages of the maximum size.
+	// maxWaiting limits the bytes that all group members together may have waiting for the ring. It
+	// leaves room for two messages of the maximum size. The limit matters while the ring is
+	// synchronizing or has lost the token, because all messages must then wait in the engine.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
 	// maxJoins limits how many join requests may be waiting for the ring. Each of them may
 	// be followed by a leave request.
@@ -307,8 +306,8 @@ func (b *Bus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
 	return &watch{e: b.e, stop: make(chan struct{})}, nil
 }
 
-// expiryRecheck is how often a watch looks at a view whose quorum has expired, until the engine
-// publishes the next view.
+// expiryRecheck is the interval at which a quorum watch checks whether an expired lease or device
+// vote has been renewed. The checks stop when the engine publishes the next quorum view.
 const expiryRecheck = 100 * time.Millisecond
 
 type watch struct {
@@ -327,7 +326,8 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// A lease or vote that has just expired can be renewed before the engine publishes the loss.
+		// An expired lease or device vote may be renewed before the engine publishes the loss of
+		// quorum. No new view would then wake this watch, so set a timer to check again.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()
@@ -397,7 +397,8 @@ func (b *Bus) SetVotes(ctx context.Context, node messaging.NodeID, votes uint32)
 	return b.runOperation(ctx, operation{Op: opVotes, Node: node, Value: votes})
 }
 
-// SetCmap sets a key. Setting quorum.cancel_wait_for_all affects all nodes.
+// SetCmap sets a cmap key on this node. The key quorum.cancel_wait_for_all is an exception: setting
+// it cancels wait_for_all on all nodes.
 func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	if entry.Key == "quorum.cancel_wait_for_all" && entry.Value == "1" {
 		return b.runOperation(ctx, operation{Op: opCancelWFA})

@@ -60,12 +60,12 @@ type Config struct {
 	Clock clock.Clock
 	Ring  RingStore
 	Cmap  *cmap.Map
-	// Wire opens the sockets. The links can be changed at run time if it returns a
-	// [transport.Rewirer].
+	// Wire opens the sockets. If the result implements [transport.Rewirer], the links can be
+	// changed at run time.
 	Wire func(transport.Handler) (transport.Wire, error)
-	// Recorder is the size of a flight recorder segment in bytes. Zero selects the
-	// default, and a negative value disables recording. DumpDir is the directory for
-	// recordings. If it is empty, no recordings are written.
+	// Recorder is the size of a flight recorder segment in bytes. Zero selects the default, and a
+	// negative value disables recording. DumpDir is the directory for recording files. If DumpDir
+	// is empty, no files are written.
 	Recorder int
 	DumpDir  string
 	// Device configures the quorum device. Lease is how long a node may consider itself
@@ -80,9 +80,9 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether this node has moved to new addresses: the machine no longer
-	// has the addresses in use, but does have those that corosync.conf now lists. The
-	// function may be nil.
+	// Stranded reports whether the machine's addresses have changed under the running daemon. It
+	// returns true if the machine has lost the addresses that the engine uses, and has the
+	// addresses that corosync.conf now lists. The function may be nil.
 	Stranded func(context.Context) bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error
@@ -100,7 +100,7 @@ type Node struct {
 	Addrs map[int]netip.Addr // by link
 }
 
-// A Link is one link of this node.
+// A Link holds this node's address and port on one of the cluster's networks.
 type Link struct {
 	Number int
 	Local  netip.Addr

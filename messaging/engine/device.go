@@ -31,9 +31,9 @@ type Arbiter interface {
 	Entries() []messaging.CmapEntry
 }
 
-// A Poll function tells the engine whether this node has the quorum device's vote in the
-// given ring. The engine applies the vote before the call returns. It ignores the vote
-// unless the given ring is the current one.
+// A Poll function passes the quorum device's decision to the engine. The cast parameter is true if
+// this node has the device's vote. The engine applies the decision before the call returns, but
+// ignores a decision for any ring other than the current ring.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -60,7 +60,8 @@ type DeviceConfig struct {
 	Key string
 }
 
-// A Tracker persists the highest expected votes across restarts.
+// A Tracker stores the highest value that the expected votes have had, so that the value survives a
+// restart.
 type Tracker interface {
 	// Save returns after the number has been written to stable storage.
 	Save(votes uint32) error
@@ -83,7 +84,8 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// decisive is the device on whose vote the published view depends, or nil.
+	// decisive points to the quorum device while the published quorum view depends on the device's
+	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
 }
 
@@ -205,9 +207,9 @@ func (e *Engine) publishLeaseExpiry() {
 	e.arbitration.expiry.Store(int64(at))
 }
 
-// currentView returns the quorum view, and clears its quorum flag if the lease or a decisive vote
-// of the device has expired. It checks them itself because, after this process has been paused,
-// their timers may not have fired yet.
+// currentView returns the quorum view. It marks the view as inquorate if the quorum lease has
+// expired, or if quorum depends on a device vote that has expired. The expiry timers are not
+// enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
 	voteExpired := e.hasDecisiveVoteExpired() // read first, because it is reset after the view has changed
 	v, version, changed = e.views.get()

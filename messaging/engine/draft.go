@@ -20,13 +20,13 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A Draft is a valid configuration that has been read but not applied yet.
+// A Draft is a valid configuration that a reload has read but not yet applied.
 type Draft struct {
 	// Config holds the new values of the fields that can change at run time: Name,
 	// ConfVersion, Nodes, Links, Totem, TokenWarning, Link, Quorum, Packer, Key, Device
 	// and StrictSource. The other fields are ignored.
 	Config Config
-	// Wire describes the sockets that Config.Links needs.
+	// Wire holds the socket settings for the links in Config.Links.
 	Wire []transport.LinkConfig
 	// Text holds the file's cluster-wide settings, and Digest is their hash.
 	Digest reload.Digest
@@ -136,8 +136,8 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 	return out
 }
 
-// checkRaisedVotes returns an error if new settings raise the expected votes beyond what this
-// partition can meet.
+// checkRaisedVotes returns an error if new settings raise the expected votes so far that this
+// partition would lose quorum.
 func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	next, _ = next.Normalize()
 	now, want := e.votes.Result(), next.ExpectedVotes

@@ -206,7 +206,8 @@ func (e *Engine) addPeer(id messaging.NodeID, addrs map[int]netip.Addr) *peer {
 	return p
 }
 
-// setPeerAddresses records a peer's addresses on the links that this node has.
+// setPeerAddresses records a peer's address on each link. It skips links that are not configured on
+// this node.
 func (e *Engine) setPeerAddresses(id messaging.NodeID, p *peer, addrs map[int]netip.Addr) {
 	for _, l := range e.cfg.Links {
 		if a, ok := addrs[l.Number]; ok {
@@ -339,8 +340,8 @@ func (e *Engine) handle(ev any) {
 // maxTodo is the largest capacity of the todo slice that is kept for the next step.
 const maxTodo = 4096
 
-// step passes an event, which may be nil, to the Totem state machine. It executes all
-// resulting actions and then sends the queued packets.
+// step passes an event to the Totem state machine, executes the resulting actions, and then sends
+// the queued packets. If the event is nil, step only does the work that is already queued.
 func (e *Engine) step(ev totem.Event) {
 	if ev != nil {
 		e.todo = append(e.todo, ev)

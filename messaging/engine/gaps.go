@@ -15,8 +15,8 @@ import (
 // adviceEvery is the minimum interval between log messages that suggest a token timeout.
 const adviceEvery = time.Hour
 
-// suggestTokenTimeout logs the suggestion to use a longer token timeout if a token arrived later
-// than Config.TokenWarning. Such a delay means that the token nearly timed out.
+// suggestTokenTimeout logs a message that suggests a longer token timeout. It does so if this node
+// waited at least Config.TokenWarning for a token, because the token then nearly timed out.
 func (e *Engine) suggestTokenTimeout() {
 	t := &e.traffic
 	gap := t.gaps.Take()

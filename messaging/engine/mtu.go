@@ -101,8 +101,8 @@ func (e *Engine) fragment(o *outgoing) [][]byte {
 	return o.parts
 }
 
-// An assembly collects the parts of one peer's packets. An incomplete packet is dropped
-// after maxPartial later packets have begun to arrive.
+// An assembly reassembles the packets that one peer has split into parts. It drops an incomplete
+// packet once maxPartial newer packets have begun to arrive.
 type assembly struct{ slots [maxPartial]*partial }
 
 type partial struct {

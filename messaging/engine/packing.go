@@ -62,7 +62,8 @@ func (m *member) unpack(evs []messaging.Event) []messaging.Event {
 	return out
 }
 
-// badBody is the key that rate-limits the logging of decompression errors.
+// badBody is the rejection reason for a message that cannot be decompressed. The engine uses it to
+// limit the rate of log messages.
 const badBody auth.Reason = "bad_body"
 
 func (e *Engine) unpack(p *cpg.Packed) messaging.Event {
@@ -89,9 +90,8 @@ func (m *member) Next(ctx context.Context) (messaging.Event, error) {
 	return evs[0], nil
 }
 
-// NextBatch waits for the next event and returns it together with any other queued events.
-// The arguments limit the number of events and their total size in bytes. The last event
-// may exceed the size limit.
+// NextBatch waits for an event and then returns a batch of queued events. The batch ends once it
+// has count events or has reached size bytes, so its last event may take it past that size.
 func (m *member) NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		evs, err := m.queue.nextBatch(ctx, count, size)

@@ -22,18 +22,18 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// The body of an unfragmented message points into the buffer of the packet batch in which
-// it arrived. A slow reader would keep all those buffers in memory. To prevent that, small
-// bodies (up to maxCopiedBody bytes) are copied once the queue holds longQueue events.
+// Once a queue holds longQueue events, it copies each new message body of up to maxCopiedBody
+// bytes. The body of an unfragmented message points into the buffer of a whole batch of packets.
+// Without the copies, a slow reader would keep all those buffers in memory.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10
 )
 
-// A member is throttled while its unread events exceed throttleEvents in number or
-// throttleBytes in size. Each send then waits for the member's reader to catch up, for at
-// most throttleTimeout. Because of this timeout, a member that never reads is eventually
-// disconnected instead of blocking forever.
+// These constants throttle a group member that sends faster than it reads. Each send waits while
+// the member has more than throttleEvents unread events, or more than throttleBytes unread bytes.
+// The wait ends after throttleTimeout, so a member that never reads is eventually disconnected
+// instead of blocking forever.
 const (
 	throttleEvents  = 2048
 	throttleBytes   = 8 << 20
@@ -138,9 +138,9 @@ func (q *eventQueue) wakeLocked() {
 	}
 }
 
-// nextBatch waits until the queue has an event, and then returns the oldest events. The
-// arguments limit the number of events and their total size in bytes. The last event may
-// exceed the size limit.
+// nextBatch waits until the queue has an event, and then returns a batch of the oldest events. The
+// batch ends once it has count events or has reached size bytes, so its last event may take it past
+// that size.
 func (q *eventQueue) nextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		q.mu.Lock()

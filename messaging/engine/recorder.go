@@ -44,9 +44,9 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// serializeRecording serializes the flight recorder. If final is true, the result also
-// includes the current state of the state machines. Pass true only if that state is
-// consistent.
+// serializeRecording returns the flight recorder's contents in the file format. If the final
+// parameter is true, the result also includes the current state of the state machines. Pass true
+// only if that state is consistent.
 func (e *Engine) serializeRecording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: buildVersion(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }
@@ -151,7 +151,7 @@ func (e *Engine) dumpOnFailure() {
 	}
 }
 
-// dump writes a recording while the engine stops, if recording is enabled.
+// dump writes a flight recording when the engine stops. It does nothing if recording is disabled.
 func (e *Engine) dump(why string, final bool) {
 	if e.cfg.DumpDir == "" || e.tape.Recorder() == nil {
 		return

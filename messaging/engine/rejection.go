@@ -59,9 +59,9 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event is part of a ring's synchronization. Such an event must
-// not be applied to the next ring. The check is needed because a single step can both
-// deliver the last sync message and install the next ring.
+// isSyncEvent reports whether an event belongs to the synchronization of a ring. The engine must
+// discard such queued events when the next ring is installed. They can exist because one step can
+// both deliver the last sync message and install the next ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

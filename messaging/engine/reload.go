@@ -29,8 +29,8 @@ const (
 	Overlap = 10 * time.Second
 )
 
-// maxReloadText limits the settings in a Prepare message, in bytes. Larger configurations
-// are compared only by their digests.
+// maxReloadText is the maximum size in bytes of the configuration text in a reload's Prepare
+// message. If the text is longer, the nodes compare only the digests of their configurations.
 const maxReloadText = cpg.MaxExtra - 16<<10
 
 // reloadState holds the engine's state for configuration reloads.
@@ -186,10 +186,10 @@ func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 // ID.
 const rereadInterval = 5 * time.Second
 
-// onUnknownKey handles a packet that is encrypted with an unknown key. The other nodes may
-// have changed the key while this node was away for longer than [Overlap]. If this node is
-// alone in its ring and its key file contains the new key, it switches to that key. A node
-// that shares a ring with other nodes keeps its current key.
+// onUnknownKey handles a packet that is encrypted with an unknown key. The other nodes may have
+// changed their key while this node was away for longer than [Overlap]. This node therefore rereads
+// its key file, and switches keys if the file contains the packet's key. It does so only while it
+// is alone in its ring.
 func (e *Engine) onUnknownKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() ||
@@ -274,9 +274,9 @@ func (e *Engine) commitDraft(number uint64) {
 	}
 }
 
-// dropDraft discards the staged configuration. Its key and addresses are still accepted
-// for a while, because a node that was partitioned from this node may have applied that
-// configuration.
+// dropDraft discards the configuration that a failed reload had staged. A node that was partitioned
+// during the reload may have applied that configuration. The engine therefore keeps accepting the
+// configuration's key and addresses for a while.
 func (e *Engine) dropDraft(reasons []string) {
 	e.reload.draft = nil
 	if len(reasons) > 0 {

@@ -22,8 +22,8 @@ import (
 // A side is the set of nodes on one side of a network split.
 type side = []messaging.NodeID
 
-// withControl runs a scenario on simulated time, first without its decisive ingredient and
-// then with it.
+// withControl runs a scenario twice on simulated time. The control run passes false and omits the
+// condition under test. The second run passes true and includes that condition.
 func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
 	t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
 	t.Run("fault", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, true) }) })
@@ -104,7 +104,7 @@ func requireOneQuorateSide(t *testing.T, l *conformance.Lab, sides ...side) {
 	}
 }
 
-// The parser says that two_node has no effect with more than two nodes.
+// With more than two nodes, two_node must have no effect, as the parser's warning promises.
 func TestTwoNodeHasNoEffectWithThreeNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, twoNode bool) {
 		options := "wait_for_all: 1"
@@ -117,8 +117,8 @@ func TestTwoNodeHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// Nodes 2, 3 and 4 lose node 1, which moves the tie breaker to node 2. The network changes
-// again before one of them has received the last sync message, and that node joins node 1.
+// Nodes 2, 3 and 4 lose node 1, so node 2 becomes the tie breaker. One of the three nodes is then
+// cut off before it receives the last sync message, and forms a ring with node 1.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -129,8 +129,8 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// The first node to count the votes is the sender of the last sync message,
-				// which has not left that node yet.
+				// The node that sends the last sync message is the first to count the votes. At
+				// this point, the message has not reached the network yet.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {
@@ -171,7 +171,7 @@ func testMissedLowering(t *testing.T, option string) {
 		splitInto(l, side{1, 2, 3}, side{4, 5})
 		l.Await(1, true, 1, 2, 3)
 		time.Sleep(quorum.DefaultWindow - 2*time.Millisecond)
-		// Node 1 is the last sender, so the idle token rests there.
+		// Send from node 1, because the last sender holds the token while the ring is idle.
 		if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 			t.Fatal(err)
 		}

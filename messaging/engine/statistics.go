@@ -36,8 +36,8 @@ func (e *Engine) recordSchedMiss(delay time.Duration) {
 	e.schedMisses = e.schedMisses[:min(len(e.schedMisses), maxSchedMisses)]
 }
 
-// A statistic is one value with its name in corosync. If counter is true, clearing the
-// statistics resets it.
+// A statistic is one named value in corosync's statistics map. If the counter field is true,
+// clearing the statistics resets the value.
 type statistic struct {
 	key     string
 	bits    int
@@ -119,7 +119,8 @@ func (e *Engine) statistics() []statistic {
 	return out
 }
 
-// knetName is the transport for which corosync keeps detailed statistics.
+// knetName is the name of corosync's knet transport. Detailed statistics exist only for that
+// transport.
 const knetName = "knet"
 
 // noSamples is the value that corosync shows as the minimum time while there are no samples.
@@ -228,9 +229,9 @@ func (c *linkCounters) countersFor(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// recordFailures counts the packets that the kernel refused to send. A packet that was
-// too large is counted as a path MTU probe, because all other packets are split to fit
-// before they are sent.
+// recordFailures counts the packets that the kernel refused to send. Only path MTU probes can be
+// too large, because all other packets are split to fit. Such failures therefore count as probe
+// errors.
 func (c *linkCounters) recordFailures(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }

@@ -43,8 +43,8 @@ func (t *timing) clear() {
 	t.count, t.sum, t.least, t.max = 0, 0, 0, 0
 }
 
-// statistics returns three statistics: the average, maximum and minimum duration in
-// nanoseconds. Their names start with the given key.
+// statistics returns the average, maximum and minimum duration in nanoseconds. The names of these
+// statistics are the key parameter followed by "ave", "max" and "min".
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()

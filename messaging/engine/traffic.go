@@ -31,8 +31,8 @@ type trafficStats struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// These fields hold the totals of consensus timeouts and of send errors at the time
-	// when the current ring was formed.
+	// These fields count the consensus timeouts and the send errors that occurred before the
+	// current ring was formed.
 	consensus, errors uint64
 	// services counts all delivered messages by kind. ownServices counts only the
 	// messages that this node sent.
@@ -49,8 +49,8 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 }
 
 // afterStep updates the counters after the Totem state machine has processed an event. The
-// arguments before and lost give the protocol state and the number of lost tokens as they
-// were before the event.
+// parameter named before is the protocol state prior to the event. The parameter named lost is the
+// number of lost tokens prior to the event.
 func (t *trafficStats) afterStep(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {
@@ -103,8 +103,9 @@ func (e *Engine) warnIfTokenOverdue() {
 	t.warned = silence / every
 }
 
-// If the error counts exceed these limits, corosync's tools suggest that a firewall or a
-// broken network card is the cause.
+// These are the numbers of consensus timeouts and of send errors that are tolerated since the last
+// ring was formed. Above either limit, corosync's tools suggest that a firewall or a broken network
+// card is the cause.
 const (
 	maxGathers    = 3
 	maxSendErrors = 30
@@ -183,13 +184,15 @@ func (e *Engine) countGroupMessage(from messaging.NodeID, body []byte) {
 	}
 }
 
-// opKinds maps the engine's own operations to service kinds.
+// opKinds maps each of the engine's own operations to the serviceKind under which it is counted in
+// the statistics.
 var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService describes one of corosync's services for cmap. The messages field maps
-// each of the service's message numbers to the corresponding kinds of Quorate messages.
+// A corosyncService describes one of corosync's services, such as cpg, for the statistics in cmap.
+// The messages field is indexed by corosync's message number. Each entry lists the kinds of Quorate
+// messages that are counted under that number.
 type corosyncService struct {
 	id       uint64
 	name     string

@@ -54,9 +54,10 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// excludeIncompatible logs that a peer's protocol version is too old or too new, and
-// tells the ring that the peer is down. As a result, a third node that is compatible with
-// both this node and the peer forms a ring with only one of them.
+// excludeIncompatible handles a peer whose protocol version is too old or too new. It logs the
+// problem and tells the Totem state machine that the peer is down. A third node may be compatible
+// with both this node and the peer. The report makes that node form a ring with only one of the
+// two.
 func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	why := e.versionMismatch(id)
 	if why == "" {

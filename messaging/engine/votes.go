@@ -47,7 +47,7 @@ type operation struct {
 	Info *quorum.Info
 	// Reload is the payload of opReload.
 	Reload *reload.Message
-	// Rule is the payload of opPropose and opConfirm. The latter sets only the rule's ID.
+	// Rule is the payload of opPropose and opConfirm. For opConfirm, only Rule.ID is set.
 	Rule *quorum.Rule
 }
 
@@ -209,8 +209,8 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 	}
 }
 
-// warnIfAbsentNodesCountDifferently logs a warning if a setting has changed without some of the
-// configured nodes.
+// warnIfAbsentNodesCountDifferently is called after a quorum setting has changed. It logs a warning
+// if any configured node is absent, because that node still uses the old setting.
 func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
 	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
 		e.cfg.Log.Warn("a quorum setting was changed while nodes are absent; those nodes may form a second quorate partition",
@@ -338,7 +338,8 @@ type viewBox struct {
 
 func (b *viewBox) init() { b.changed = make(chan struct{}) }
 
-// set stores a view and returns the previous one. Storing an equal view has no effect.
+// set stores a quorum view and returns the previous view. It does nothing if the two views are
+// equal.
 func (b *viewBox) set(v messaging.QuorumView) (was messaging.QuorumView) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

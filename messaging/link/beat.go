@@ -10,8 +10,9 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// Hears is set if the sender receives the recipient's packets on this link. Well is
-	// set if, in addition, almost none of the recipient's heartbeats are lost.
+	// The Hears flag means that the heartbeat's sender receives the recipient's packets on this
+	// link. The Well flag means that, in addition, almost none of the recipient's heartbeats are
+	// lost.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
@@ -21,8 +22,8 @@ type Beat struct {
 	// Seq numbers the heartbeats on a link. It is 0 for probes that may exceed the path
 	// MTU.
 	Seq uint32
-	// Stamp is the sender's time in microseconds. Echo is the Stamp of the probe that
-	// this heartbeat answers.
+	// Stamp is the sender's time in microseconds. In a reply to a probe, the Echo field repeats the
+	// probe's Stamp.
 	Stamp, Echo uint32
 	// Size is the size of the probe packet, including all headers. Ack is the size of
 	// the probe that this heartbeat answers, or 0.

@@ -25,9 +25,9 @@ import (
 // a link.
 type SendGroup struct{ Link int }
 
-// A GroupChange action reports that multicast to a peer has stopped working on a link, or
-// works again. It is emitted only if the peer can hear this node by unicast. If multicast
-// works from the start, no action reports that.
+// A GroupChange action reports that multicast to a peer has stopped working on a link, or works
+// again. The action is emitted only while the peer can hear this node by unicast. No action is
+// emitted if multicast works from the start.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -64,8 +64,8 @@ func (c *Core) HeardGroup(peer messaging.NodeID, link int) {
 	}
 }
 
-// GroupSettled reports whether calling HeardGroup would have no effect, because it has
-// already been called since the last tick.
+// GroupSettled reports whether the caller can skip [Core.HeardGroup] for a link to a peer. Only the
+// first call to HeardGroup after each tick has an effect.
 func (c *Core) GroupSettled(peer messaging.NodeID, link int) bool {
 	p := c.path(peer, link)
 	return p == nil || !c.cfg.Group[link] || p.group.heard && p.group.silence == 0
@@ -101,8 +101,8 @@ func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	return out
 }
 
-// tickMulticast advances the multicast state of one link to a peer by the given amount of
-// time.
+// tickMulticast ages the multicast state of one link to a peer. It appends a [GroupChange] action
+// once multicast has been broken, or working again, for long enough.
 func (c *Core) tickMulticast(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	g := &p.group
 	if !c.cfg.Group[p.link] {

@@ -21,26 +21,26 @@ type Config struct {
 	// Limit is how long a link may be silent before it counts as down, provided that the
 	// peer is still heard on another link.
 	Limit time.Duration
-	// NodeLimit is how long all links to a peer must be silent before the peer counts as
-	// dead. It is close to the token timeout. A pause or network outage that is too short
-	// to time out the token is therefore not mistaken for a dead node.
+	// NodeLimit is how long a peer must be silent on all links before it counts as dead. The value
+	// is close to the token timeout, so a pause or network outage that the token survives is not
+	// mistaken for a dead node.
 	NodeLimit time.Duration
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.
 	Refusals int
-	// RefusedSilence is how long a peer must be silent before "port unreachable" errors
-	// cause it to be reported down. Such an error shows that the daemon is gone but the
-	// machine is up. The node's resources are then still running, and systemd is about to
-	// restart the daemon, so the value must be longer than a restart takes. Requiring
-	// silence also prevents forged ICMP errors from taking down a peer that is being
-	// heard.
+	// RefusedSilence is how long a peer must be silent before "port unreachable" errors can mark
+	// the peer as down. Such an error shows that the daemon is gone but the machine is up. The
+	// node's resources are then still running, and systemd is about to restart the daemon. The
+	// value must therefore be longer than a restart takes. Requiring silence also keeps forged ICMP
+	// errors from taking down a live peer.
 	RefusedSilence time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
 	// with the highest Priority is preferred among equally good links.
 	Mode     Mode
 	Priority [MaxLinks]uint8
-	// Group marks the links that use multicast for packets to all nodes.
+	// Group is indexed by link number. An entry is true if that link uses multicast for packets to
+	// all nodes.
 	Group [MaxLinks]bool
 	// Tuned holds the settings that are overridden for individual links. A field that is
 	// zero keeps the setting that applies to all links.
@@ -60,7 +60,7 @@ const (
 	// RestartGrace is the default for RefusedSilence: the time allowed for restarting a
 	// killed daemon.
 	RestartGrace = 1100 * time.Millisecond
-	// MinIntervals is the minimum ratio of Limit to Interval.
+	// MinIntervals is the minimum number of heartbeat intervals that Config.Limit must cover.
 	MinIntervals = 3
 	// linkLimitPercent determines the default Config.Limit. nodeLimitPercent determines
 	// the default time for which a peer may be silent on all links. Both are percentages
@@ -71,17 +71,16 @@ const (
 	// is clamped between minInterval and DefaultInterval.
 	intervalPercent = 12
 	minInterval     = 10 * time.Millisecond
-	// singleLinkPercent is the default heartbeat interval for nodes with a single link,
-	// as a percentage of the token timeout. The interval is capped at
-	// maxSingleLinkInterval. Lengthening the interval lengthens NodeLimit by the same
-	// amount, because a peer may already have been idle for one interval when an outage
-	// begins.
+	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a
+	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval. A longer
+	// interval also delays failure detection, because NodeLimit includes one interval. NodeLimit
+	// must allow for a peer that was already idle when an outage began.
 	singleLinkPercent     = 10
 	maxSingleLinkInterval = 250 * time.Millisecond
 )
 
-// LoneInterval returns the default heartbeat interval for a single link. With multiple
-// links, heartbeats are also used to choose a link and are sent more often.
+// LoneInterval returns the default heartbeat interval for a node that has only one link. Nodes with
+// several links send heartbeats more often, because they also use heartbeats to choose a link.
 func LoneInterval(token time.Duration) time.Duration {
 	return max(min(token*singleLinkPercent/100, maxSingleLinkInterval), minInterval)
 }
@@ -99,11 +98,13 @@ func DefaultConfig(token time.Duration) Config {
 	return c
 }
 
-// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes
-// a margin of one heartbeat interval and two ticks, for three reasons. A peer's last
-// packet may already be one interval and half a tick old when an outage begins. After the
-// outage, the peer is heard again only when it sends its next packet. Finally, silence is
-// measured in whole ticks.
+// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes a margin
+// of one heartbeat interval and two ticks, because a peer's measured silence can be longer than the
+// outage that caused it:
+//
+//   - The peer's last packet may be one interval and half a tick old when the outage begins.
+//   - After the outage, the peer is not heard until it sends its next packet.
+//   - Silence is measured in whole ticks.
 func NodeLimit(token time.Duration, c Config) time.Duration {
 	return max(token*nodeLimitPercent/100+c.longestInterval()+2*c.Tick(), c.Limit)
 }
@@ -210,9 +211,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// This is the time left in a grace period, during which no peer is declared dead. The
-	// period starts when a peer is heard again after a silence almost as long as
-	// NodeLimit. The remaining silent peers may then be about to be heard again too.
+	// This is the time left in a grace period during which no peer is declared dead. The period
+	// starts when one peer is heard again after a silence of almost Config.NodeLimit. The other
+	// silent peers get this extra time because they may be about to return too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -312,7 +313,8 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 // timestamp converts a time to a heartbeat timestamp.
 func timestamp(now time.Duration) uint32 { return uint32(now / time.Microsecond) }
 
-// newHeartbeat creates a heartbeat. A nonzero size makes it a probe.
+// newHeartbeat creates a heartbeat. If size is not 0, the heartbeat is a probe of that many bytes,
+// and the peer must reply to it.
 func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good}
 	if size <= p.mtu.size { // losing a larger probe says nothing about link quality
@@ -327,9 +329,9 @@ func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// hearsPeer computes [Beat.Hears] for a heartbeat on one link. If the peer has
-// several links, the result turns false before the link is declared down. This lets the
-// peer switch links early.
+// hearsPeer reports whether this node hears a peer on one link, for the [Beat.Hears] flag. If the
+// peer has several links, the result becomes false well before the link is declared down, so that
+// the peer can switch links early.
 func (c *Core) hearsPeer(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -346,9 +348,9 @@ func (c *Core) Sent(peer messaging.NodeID, link int) {
 	}
 }
 
-// Settled reports, separately for [Core.Heard] and [Core.Sent], whether the caller can
-// skip calling that method. A call can be skipped if the method has already been called
-// since the last tick.
+// Settled reports whether the caller can skip two calls for a link to a peer. The first result
+// applies to [Core.Heard], and the second to [Core.Sent]. Each call can be skipped if it has
+// already been made since the last tick.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -415,18 +417,18 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 // peer is also unusually silent or has only just been heard again. It prevents this
 // failure:
 //
-//  1. Node 2 stops receiving. Its last packet from node 1 is older than its last packet
-//     from node 3, by 40 ms or, while switches and firewalls update their state, by
-//     half a second. So node 1 reaches the limit first.
-//  2. Node 2 tells the others that node 1 is dead. Node 3 believes it and separates
-//     from node 1, although it can hear node 1.
-//  3. Node 3 reaches the limit, and node 2 rejects it too. Now all three nodes are
-//     alone.
+//  1. Node 2 stops receiving. It last heard node 1 slightly earlier than node 3, so node 1 reaches
+//     the silence limit first. The difference may be 40 ms, or half a second while switches and
+//     firewalls update their state.
+//  2. Node 2 tells the others that node 1 is dead. Node 3 believes the report and separates from
+//     node 1, although node 3 can still hear node 1.
+//  3. Node 3 reaches the silence limit on node 2, so node 2 rejects node 3 too. Now all three nodes
+//     are alone.
 //
-// If node 2 reports both peers at once, they can tell that node 2 is at fault. A live
-// peer is heard within maxNormalSilence, so twice that silence is unusual, and a dead
-// peer will soon reach the limit. The same problem arises when node 2 starts receiving
-// again and hears one peer before the other.
+// With the delay, node 2 reports both peers at once, and the peers can tell that node 2 is at
+// fault. A peer is unusually silent after twice maxNormalSilence. If that peer is dead, it reaches
+// the limit soon afterwards. The same failure could occur when node 2 starts receiving again and
+// hears one peer before the other.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := min(2*c.maxNormalSilence(), c.cfg.NodeLimit)
 	if silence >= 2*c.cfg.NodeLimit-odd {

@@ -172,9 +172,9 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// deliverHeartbeats delivers a number of heartbeats on both links of a peer, one every
-// three ticks. On link 1, one in every lostEvery heartbeats is lost. The function prints
-// all actions except outgoing heartbeats.
+// deliverHeartbeats delivers heartbeats on both links of a peer, one every three ticks. Link 1
+// loses some of them: if lostEvery is 4, it loses every fourth heartbeat. The function prints all
+// actions except outgoing heartbeats.
 func deliverHeartbeats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
 	first := [2]uint32{nextSeq(c, peer, 0), nextSeq(c, peer, 1)}
 	for i := range count {

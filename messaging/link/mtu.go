@@ -26,11 +26,11 @@ const (
 	// searchRounds is how many times path MTU discovery tries each size. One attempt is
 	// not enough, because a probe can be lost for reasons other than its size.
 	searchRounds = 3
-	// confirmEvery is the number of heartbeat intervals between probes that confirm the
-	// current path MTU. An unanswered probe is repeated after two thirds of an interval,
-	// up to maxUnanswered times. If a path starts dropping large packets, this is
-	// therefore detected within four intervals. That is less than the token timeout, after
-	// which a node that is missing those packets would leave the ring.
+	// confirmEvery is the number of heartbeat intervals between probes that confirm the current
+	// path MTU. An unanswered probe is repeated after two thirds of an interval, up to
+	// maxUnanswered times. A path that starts dropping large packets is therefore detected within
+	// four intervals. Detection must take less than the token timeout, because a node that misses
+	// packets for that long leaves the ring.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.

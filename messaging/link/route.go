@@ -65,9 +65,9 @@ type quality struct {
 	good  bool
 }
 
-// recordHeartbeat records the sequence number of a received heartbeat. The argument least
-// says how many heartbeats, received or lost, must be observed before the link can count
-// as good.
+// recordHeartbeat records the sequence number of a received heartbeat and updates the link's
+// quality. The last parameter is how many heartbeats, received or lost, must be observed before the
+// link can count as good.
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -181,8 +181,8 @@ func (c *Core) Route(peer messaging.NodeID) []int {
 	return ps.route[i : i+1]
 }
 
-// Alive returns the links on which a peer is heard, or all links if the peer is not heard
-// at all. It is used for packets that should not be lost.
+// Alive returns the links on which to send an important packet to a peer. These are all links on
+// which the peer is heard. If the peer is not heard on any link, Alive returns every link.
 func (c *Core) Alive(peer messaging.NodeID) []int {
 	if ps := c.peers[peer]; ps != nil {
 		return ps.alive
@@ -190,9 +190,10 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose returns the links on which to send a packet to a peer. If the vital flag is set,
-// it returns all links on which the peer is heard. It does the same for a token while any
-// link shows signs of loss, which prevents this failure:
+// Choose returns the links on which to send a packet to a peer. Most packets use the links from
+// [Core.Route]. If the vital parameter is true, the packet uses all links on which the peer is
+// heard. A token also uses all those links while any link shows signs of loss. That prevents this
+// failure:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.

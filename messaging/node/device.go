@@ -34,9 +34,9 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// The default heartbeat interval is quorum.device.timeout divided by heartbeatDivisor. With
-// the default timeout of 10 s, the interval is 2 s. The client then sends a heartbeat
-// every second, and the server detects a dead node after 3 s. For comparison, corosync
+// heartbeatDivisor derives the arbitration client's default heartbeat interval from
+// quorum.device.timeout. The default timeout of 10 s gives an interval of 2 s. The client sends two
+// heartbeats per interval, and the server detects a dead node after 3 s. For comparison, corosync
 // sends a heartbeat every 8 s and detects a dead node after 12 s.
 const heartbeatDivisor = 5
 
@@ -78,8 +78,9 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	return err
 }
 
-// deviceKey identifies the settings that the quorum device uses. It leaves out the nodes' names
-// and addresses, because restarting the device interrupts its vote.
+// deviceKey returns a fingerprint of the quorum device's settings. A reload restarts the device if
+// the fingerprint changes, and a restart interrupts the device's vote. The fingerprint therefore
+// leaves out the nodes' names and addresses.
 func deviceKey(c *conf.Config) string {
 	var ids []messaging.NodeID
 	for _, n := range c.Nodes {
@@ -226,7 +227,7 @@ func (t *trackFile) load() (uint32, error) {
 	return binary.LittleEndian.Uint32(b), nil
 }
 
-// Save replaces the file. The number is durable when Save returns.
+// Save writes the expected votes to the file. The value is durable when Save returns.
 func (t *trackFile) Save(votes uint32) error {
 	if err := atomicfile.WriteFile(t.path, binary.LittleEndian.AppendUint32(nil, votes), 0o600); err != nil {
 		return fmt.Errorf("node: save the expected votes: %w", err)

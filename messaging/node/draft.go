@@ -135,8 +135,9 @@ func hasAddress(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether this node has moved to new addresses: the machine has none of
-// the addresses in use, but does have those that corosync.conf now lists.
+// Stranded reports whether the machine's addresses have changed under the running daemon. It
+// returns true if the machine has lost all addresses that the engine uses, and has the addresses
+// that corosync.conf now lists.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshSource(ctx)
 	r.mu.Lock()
@@ -157,5 +158,6 @@ func sharedSettings(c *conf.Config, key auth.Key) []messaging.CmapEntry {
 	return es
 }
 
-// keyEntry is the name under which nodes compare their key IDs.
+// keyEntry is the name of the setting that holds the cluster key's ID when nodes compare their
+// configurations.
 const keyEntry = "authkey"

@@ -19,10 +19,10 @@ import (
 // startup forever.
 const resolveTimeout = 5 * time.Second
 
-// ThisMachine returns the facts about this machine that are needed to find the local node
-// in the nodelist. If hostnameFile exists, it supplies the node's name, unless nodeName is
-// set. When several nodes share a machine, each has such a file under its own root
-// directory.
+// ThisMachine returns the names and addresses of this machine, which are used to find the local
+// node in the nodelist. The nodeName parameter sets the node's name. If that parameter is empty,
+// the name is read from hostnameFile, provided that the file exists. Nodes that share a machine
+// each have such a file under their own root directory.
 func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machine, error) {
 	m := conf.Machine{NodeName: nodeName}
 	host, err := os.Hostname()

@@ -345,9 +345,9 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	return t
 }
 
-// knetFrame is the size of a knet frame in bytes. With the transport knet, corosync counts
-// window_size and max_messages in such frames. Quorate's packets are smaller because they
-// fit the network MTU, so it scales those settings up. It never scales them beyond its own
+// knetFrame is the size of a knet frame in bytes. With the knet transport, corosync counts
+// window_size and max_messages in frames of this size. Quorate's packets fit the network MTU and
+// are smaller, so Quorate scales both settings up. The scaled values never exceed Quorate's
 // defaults, which are safe on any network.
 const knetFrame = 64 << 10
 

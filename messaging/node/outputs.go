@@ -31,14 +31,15 @@ func levelOf(level string) slog.Level {
 // error and the syslog socket.
 type Outputs struct{ Stderr, Syslog slog.Level }
 
-// OutputsOf returns the log outputs that the logging section selects. The started argument
-// is the log level given on the command line.
+// OutputsOf returns the log outputs that the logging section of corosync.conf selects. The last
+// parameter is the log level from the command line.
 //
-// If standard error is the journal, it is also the system log. Then to_syslog applies
-// and to_stderr is ignored, because each line would otherwise appear twice. The syslog
-// socket is used only for a non-default facility, which standard error cannot express.
-// Without the journal, syslog is used only if the file enables it explicitly, so that
-// a daemon that is started by hand does not write to it.
+// Under systemd, standard error goes to the journal, which is also the system log. In that case
+// to_syslog applies and to_stderr is ignored, so that no line appears twice. The syslog socket is
+// then used only for a non-default facility, because standard error cannot carry a facility.
+//
+// Without the journal, syslog is used only if corosync.conf enables it explicitly. A daemon that is
+// started by hand therefore does not write to syslog by default.
 //
 // Errors always go to standard error, because the last one may explain why the daemon
 // exited.

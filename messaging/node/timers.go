@@ -54,10 +54,10 @@ const defaultTokenWarning = 75
 // only with heartbeat_failures_allowed.
 const defaultNetworkDelay = 50
 
-// shortenTokenTimeout shortens the token timeout if heartbeat_failures_allowed is set. The new
-// timeout is that number of retransmit intervals, plus max_network_delay. The other timers
-// keep the values derived from the configured token timeout. If the new timeout would not
-// be shorter, shortenTokenTimeout changes nothing and returns an explanation.
+// shortenTokenTimeout applies heartbeat_failures_allowed, if that key is set. The token timeout
+// becomes heartbeat_failures_allowed × token_retransmit + max_network_delay. The other timers keep
+// the values derived from the configured token timeout. If the new timeout would not be shorter,
+// the function changes nothing and returns an explanation.
 func shortenTokenTimeout(c *conf.Config, t *totem.Config) (fault string) {
 	allowed := c.Timers.HeartbeatFailures.Or(0)
 	if allowed == 0 {

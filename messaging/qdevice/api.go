@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is how long the server's vote stays valid, in heartbeat intervals. The time
-// is measured from when the client sent the last request that the server has answered.
+// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. Each
+// answered request renews the vote, counting from the time at which the client sent the request.
 const LeaseFactor = 1.25
 
 // Limits and defaults.

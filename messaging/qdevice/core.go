@@ -51,7 +51,7 @@ type Core struct {
 	next    time.Duration // when the next heuristics run is due
 }
 
-// results holds the heuristics results for status output.
+// results holds the outcomes of the latest heuristics runs, for the status tool.
 type results struct{ latest, regular, membership qnet.Heuristics }
 
 // New creates a client state machine that is not connected yet.
@@ -96,8 +96,9 @@ func (c *Core) leaseExpiry() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
-// VoteExpiry returns the time from which the server may give this node's vote to another
-// partition, unless it hears from this node. It returns 0 if there is no connection.
+// VoteExpiry returns the time at which this node's vote expires unless the server hears from this
+// node again. From then on, the server may give the vote to another partition. The result is 0 if
+// there is no connection.
 func (c *Core) VoteExpiry() time.Duration {
 	if c.phase != connected {
 		return 0
@@ -176,8 +177,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	// With lms and wait_for_all, corosync-qdevice keeps the vote. The server does not know that,
-	// and gives the vote to another partition.
+	// Always drop the vote, because the server may now give it to another partition. In contrast,
+	// corosync-qdevice keeps the vote with lms and wait_for_all, although the server does not know
+	// that.
 	c.setVote(false)
 }
 

@@ -4,12 +4,13 @@
 // Package qdevice implements the client side of arbitration by a server. It reports the
 // node's ring to the server and passes the server's vote to the node.
 //
-// [Core] is a pure state machine. Its inputs are connection events, messages, time and
-// heuristics results. Its outputs are messages and votes. A vote is valid for one ring.
-// The node drops it when the ring changes, when the server withdraws it, when the
-// connection ends, or when the last answered request is older than [LeaseFactor]
-// heartbeat intervals. The server relies on this when it reassigns the vote after 1.5
-// intervals.
+// [Core] is a pure state machine. Its inputs are connection events, messages, time and heuristics
+// results. Its outputs are messages and votes.
+//
+// The server's vote is valid for one ring. The node drops the vote when the ring changes, when the
+// server withdraws the vote, or when the connection ends. The vote also expires [LeaseFactor]
+// heartbeat intervals after the node sent its last answered request. The server can therefore
+// safely reassign the vote of a node that has been silent for 1.5 intervals.
 //
 // If the server is unreachable, the cluster continues with the votes of its nodes alone.
 //

@@ -71,8 +71,8 @@ type Opt[T any] struct {
 // Some returns an Opt that is set to v.
 func Some[T any](v T) Opt[T] { return Opt[T]{true, v} }
 
-// A Message is one protocol message with its options. If zero is not a valid value for a
-// numeric field, zero means that the option is omitted.
+// A Message is one protocol message with its options. Options for which zero is a valid value have
+// the type [Opt]. Any other numeric option is omitted if it is zero.
 type Message struct {
 	Type         Type
 	Seq          Opt[uint32]

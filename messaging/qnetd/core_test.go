@@ -133,7 +133,7 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 //   - "silent" stops automatic acknowledgments, and "answer N SEQ" sends one.
 //   - "status" and "list" print the state.
 //
-// runRawStep handles the remaining steps.
+// Lower-level steps are implemented in runRawStep.
 func TestArbitrationScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		b := newTestServer(Config{TLS: qnet.TLSSupported})

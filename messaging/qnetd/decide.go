@@ -21,8 +21,8 @@ type cluster struct {
 	decided bool
 	// granted lists the nodes that were most recently given the vote.
 	granted []uint32
-	// staleHolders tracks nodes that held the vote when their connection broke. Each
-	// such node may still use the vote until the recorded time.
+	// staleHolders lists the nodes that held the vote when their connection broke. It maps each
+	// node ID to the time until which that node may still use the vote.
 	staleHolders map[uint32]time.Duration
 }
 
@@ -34,8 +34,9 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// earliestGrant returns the earliest time at which the vote may be granted. Until then, a node
-// may still be using a vote that it got earlier, possibly before the server restarted.
+// earliestGrant returns the earliest time at which the server may grant its vote. Until then,
+// another node may still be using an earlier vote. That includes a vote from before the server's
+// last restart.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -192,9 +193,9 @@ func pickWinners(k *cluster) []uint32 {
 	return best.nodes()
 }
 
-// ffsplit implements the fifty-fifty split algorithm. A partition with more than half of
-// the nodes always wins, and a partition with fewer than half never wins. Of two equal
-// halves, the better one wins.
+// ffsplit implements the fifty-fifty split algorithm. A partition with more than half of the nodes
+// always wins, and a partition with fewer than half never wins. Two equal halves are compared by
+// their heuristics scores, then by their numbers of clients, and finally by the tie breakers.
 func ffsplit(k *cluster, parts []*partition) *partition {
 	configured := len(k.clients[0].reports.config)
 	var halves []*partition
@@ -215,8 +216,9 @@ func ffsplit(k *cluster, parts []*partition) *partition {
 }
 
 // lastManStanding implements the last-man-standing algorithm. It chooses the partition with the
-// best score, even if that is a single node. A partition of newly connected nodes never
-// takes the vote from a partition that already has it.
+// best score, even if that partition is a single node. The score is based on the number of clients
+// and their heuristics results. A partition of newly connected nodes never takes the vote from
+// another partition.
 func lastManStanding(k *cluster, parts []*partition) *partition {
 	if slices.ContainsFunc(parts, (*partition).hasVote) {
 		parts = slices.DeleteFunc(parts, func(p *partition) bool { return !p.hasVote() && p.isAllNew() })
@@ -252,14 +254,14 @@ func (p *partition) hasVote() bool {
 	return slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.sent.vote == qnet.Ack })
 }
 
-// isAllNew reports whether none of the partition's clients has taken part in a
-// decision.
+// isAllNew reports whether all clients in the partition are newly connected. A client is new until
+// the server has included it in a decision about the vote.
 func (p *partition) isAllNew() bool {
 	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.sent.ever })
 }
 
-// highestBy returns the partitions with the highest value, as computed by the
-// callback.
+// highestBy calls a function to rate each partition, and returns all partitions that have the
+// highest rating.
 func highestBy(parts []*partition, value func(*partition) int) (out []*partition) {
 	for _, p := range parts {
 		switch {
@@ -272,8 +274,8 @@ func highestBy(parts []*partition, value func(*partition) int) (out []*partition
 	return out
 }
 
-// breakTie returns the partition that contains the tie breaker node. If no
-// partition does, it returns the one that contains the connected node with the lowest ID.
+// breakTie returns the partition that contains the tie breaker node. If no partition contains that
+// node, the partition of the connected node with the lowest ID wins.
 func breakTie(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

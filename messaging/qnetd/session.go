@@ -138,8 +138,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceUnauthenticated disconnects any unauthenticated client that uses the same node ID as cl,
-// provided that cl has a valid certificate.
+// replaceUnauthenticated lets a client with a valid certificate take over its node ID. It
+// disconnects any client that uses the same node ID without such a certificate.
 func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {

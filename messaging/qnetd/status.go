@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Status formats the server's status like corosync-qnetd-tool -s. addr is the listening
-// address.
+// Status formats the server's status like corosync-qnetd-tool -s. The addr parameter is the address
+// on which the server listens.
 func (c *Core) Status(addr string, verbose bool) string {
 	var b strings.Builder
 	clients := 0
@@ -35,8 +35,8 @@ func (c *Core) Status(addr string, verbose bool) string {
 	return b.String()
 }
 
-// List formats the clusters like corosync-qnetd-tool -l. A non-empty name selects one
-// cluster.
+// List formats the connected clusters like corosync-qnetd-tool -l. If the name parameter is not
+// empty, only the cluster with that name is listed.
 func (c *Core) List(name string, verbose bool) string {
 	var b strings.Builder
 	for _, n := range slices.Sorted(maps.Keys(c.clusters)) {

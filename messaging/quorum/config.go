@@ -14,9 +14,9 @@ import (
 // expected votes.
 const MaxVotes = 1 << 20
 
-// maxSum caps any sum of votes. It exceeds the total votes of the largest possible cluster
-// and its quorum device. A lower cap would be unsafe, because the expected votes must be
-// able to rise to that total.
+// maxSum caps any sum of votes. The cap is higher than the total votes of the largest possible
+// cluster with a quorum device. A lower cap could keep the expected votes below the cluster's
+// total, and two partitions could then be quorate.
 const maxSum = 512 * MaxVotes
 
 // DefaultWindow is the default time that last_man_standing waits after losing a node
@@ -35,23 +35,23 @@ type Config struct {
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
 	WaitForAll bool
-	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if
-	// it contains the tie breaker node. That node is chosen among the members of the last
-	// quorate view. It is the first node in TieBreakers that was a member. Without such a
-	// list, it is the member with the lowest ID, or the highest ID if TieHighest is set.
+	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it
+	// contains the tie breaker node. The tie breaker is always a member of the last quorate view.
+	// It is the first such member in the TieBreakers list. If that list is empty, it is the member
+	// with the lowest ID, or with the highest ID if TieHighest is set.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
-	// LastManStanding lowers the expected votes after Window, as long as the
-	// partition stays quorate.
+	// LastManStanding lets a quorate partition lower the expected votes after it has lost nodes.
+	// The Window field is how long the partition must first stay quorate.
 	LastManStanding bool
 	Window          time.Duration
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
 	// the configured value. It implies the option Tracking.
 	AllowDownscale bool
-	// If Tracking is set, the node remembers the highest expected votes that it has ever
-	// seen. Tracked is the value that was stored before this start. A [Track] action asks
-	// the caller to store a new value.
+	// If the Tracking option is set, the node remembers the highest expected votes that it has ever
+	// seen. The Tracked field is the value that was stored before the daemon started. A [Track]
+	// action asks the caller to store a new value.
 	Tracking bool
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
@@ -112,17 +112,18 @@ type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// Tie is the tie breaker node of the sender's last quorate view, or 0. Epoch is the
-	// ring number of that view, or 0 if the sender has not been quorate since it started.
-	// Ring numbers increase even across restarts, so a larger Epoch means a more recent
-	// view.
+	// These fields describe the sender's last quorate view. Tie is the view's tie breaker node, or
+	// 0 if there is none. Epoch is the view's ring number, or 0 if the sender has not been quorate
+	// since it started. Ring numbers increase even across restarts, so a larger Epoch means a more
+	// recent view.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the number of the ring in which the expected votes were lowered, or 0 if
-	// they never were. After they have been lowered, a member's votes count only if the
-	// member has been quorate in that ring or a later one.
+	// Base is the number of the ring in which the expected votes were lowered, or 0 if they were
+	// never lowered. From then on, a member's votes count only if the member has been quorate in
+	// that ring or in a later ring.
 	Base uint64
-	// Memory is nil in the Info of older releases, which use Tie and Base instead.
+	// Memory is the sender's knowledge of the quorum rules. Nodes of older releases leave the field
+	// nil, and use the Tie and Base fields instead.
 	Memory *Memory
 }
 

@@ -29,9 +29,9 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal returns the votes of this partition, using only information that all
-// members share. It includes the device's votes if any member has announced having them.
-// totalVotes, in contrast, looks only at this node's device.
+// orderedTotal returns the total votes of this partition, and gives the same result on all members.
+// It counts the quorum device's votes if any member has announced that it has them. The totalVotes
+// method differs in that it uses only this node's state of the device.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -114,7 +114,8 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	return out
 }
 
-// hasMasterVote reports whether a member has the vote of a device with master_wins.
+// hasMasterVote reports whether master_wins is enabled and some member has the quorum device's
+// vote.
 func (c *Core) hasMasterVote() bool {
 	const both = FlagDeviceMasterWins | FlagDeviceCast
 	if !c.cfg.Device.MasterWins {

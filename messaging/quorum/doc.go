@@ -10,12 +10,12 @@
 // expected_votes and its tracking, two_node, wait_for_all, auto_tie_breaker,
 // last_man_standing, allow_downscale and a quorum device.
 //
-// Unlike in corosync, the tie breaker and lowered expected votes are part of a [Rule],
-// which changes only after all members of a quorate partition have confirmed the change.
-// A partition must satisfy the most recent rule that any of its members remembers, and
-// any change that was interrupted.
+// Unlike corosync, Quorate keeps the tie breaker and any lowered expected votes in a [Rule]. A new
+// rule takes effect only after all members of a quorate partition have confirmed it. To be quorate,
+// a partition must satisfy the most recent rule that any of its members remembers. It must also
+// satisfy any proposed rule whose confirmation was interrupted.
 //
-// After a network split, the old view stays in effect until the split is detected.
-// Fencing closes that gap. So does a [Lease], for programs that check quorum before
-// they act.
+// After a network split, a node keeps its old quorum view until it detects the split. Two
+// partitions may therefore both report quorum for a short time. Fencing makes that overlap safe. A
+// [Lease] does the same for programs that check quorum before they act.
 package quorum

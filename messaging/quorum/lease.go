@@ -9,29 +9,28 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// When a node receives the token, it knows that every other member has received the token
-// since the node last had it. The node's lease therefore starts when it received the
-// previous token, not the latest one. As a result, every member has received a token after
-// the start of every other member's lease. So if a node waits for one lease length after
-// its own last token, all other leases have expired. [Lease.Margin] is added to that wait
-// to allow for clock drift.
+// A node's lease starts at the arrival of the second most recent token. The token has visited every
+// other member between that arrival and the most recent arrival. Every member has therefore
+// received a token after the start of every other member's lease. So once a node has waited for one
+// lease length after its own last token, all other leases have expired. [Lease.Margin] is added to
+// that wait to allow for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// The parted flag is set once the node has left the ring that its current quorum view
-	// describes. The next two fields then hold that ring's lease start and the time of
-	// its last token.
+	// These fields describe the ring of the current quorum view after the node has left that ring.
+	// In order, they record that the node has left, the start of the lease on that ring, and the
+	// arrival time of that ring's last token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// The gone flag is set once the node has also left the most recently installed ring.
-	// That ring's lease start is then kept in the field named late, in case the ring's
-	// quorum view is delivered afterwards.
+	// These fields describe the most recently installed ring after the node has left that ring too.
+	// They record that the node has left, whether it was the only member, and the start of the
+	// lease on that ring. They are needed if the ring's quorum view is delivered late.
 	gone, lateAlone bool
 	late            time.Duration
-	// This is the earliest time at which the node may act on quorum. Before then, a lost
-	// member may still be active.
+	// This is the earliest time at which the node may act on its quorum. Until then, a member that
+	// has dropped out of the ring may still hold a valid lease.
 	act time.Duration
 }
 
@@ -42,8 +41,8 @@ const driftDivisor = 64
 // NewLease creates the lease of a node that starts at time now. A length of 0 disables
 // the lease.
 //
-// A restarted node does not remember the ring that it was in a moment ago, whose other
-// members may still be active:
+// A node that has just restarted does not remember its previous ring. The other members of that
+// ring may still consider themselves quorate, as in this example:
 //
 //  1. Nodes 1 and 3 are quorate, and node 2 is partitioned from them.
 //  2. Node 3 restarts and joins node 2. Neither of them has lost a member.
@@ -56,8 +55,8 @@ func NewLease(length, now time.Duration) Lease {
 	return l
 }
 
-// allExpiredBy returns the time by which all members' leases will have expired. Its
-// argument is the time of this node's last token.
+// allExpiredBy takes the time at which this node last received a ring's token. It returns the time
+// by which the leases of all members of that ring will have expired.
 func (l *Lease) allExpiredBy(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
 // On reports whether the lease is enabled.
@@ -73,9 +72,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // Part records that the node has left its ring to form a new one. Later tokens belong
 // to the next ring.
 //
-// This node may never have received the quorum view of the ring that it leaves. Other
-// members may have received that view and may still rely on it. The time to wait for those
-// members is therefore measured from that ring's last token.
+// The wait for other members' leases is measured from the last token of the ring being left. This
+// applies even if this node never received that ring's quorum view, because other members may have
+// received the view and may still rely on it.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -89,9 +88,9 @@ func (l *Lease) Part() {
 	l.before, l.last = 0, 0
 }
 
-// Install records the next ring and returns the earliest time at which the node may act
-// on it. Lost members may be active until then. That includes members that were lost
-// during an earlier ring change:
+// Install records that a new ring has been installed. It returns the earliest time at which the
+// node may act on that ring's quorum. Until then, members that were lost may still be active. They
+// may have been lost in an earlier ring change, as node 1 is in this example:
 //
 //  1. Nodes 2 and 3 lose contact with node 1 and with each other. Each is alone and
 //     inquorate.
@@ -112,10 +111,9 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// View records that the quorum view of the most recently installed ring is now in effect.
-// A ring's last messages are delivered while the next ring forms, so the view's ring may
-// already have ended. If it has, tokens of the next ring do not renew the lease on the
-// view.
+// View records that the quorum view of the most recently installed ring has taken effect. That ring
+// may already have ended, because a ring's last messages are delivered while the next ring forms.
+// In that case, tokens of the next ring do not renew the lease on this view.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone

@@ -48,7 +48,8 @@ func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 			lost[i] = rapid.Bool().Draw(t, "lost")
 			some = some || lost[i]
 		}
-		// The token keeps moving until it would reach a node on the other side.
+		// The partitioned nodes pass the token on until the next recipient is outside their
+		// partition.
 		for range rapid.IntRange(0, n).Draw(t, "passes among the lost") {
 			if !lost[at] {
 				break
@@ -179,9 +180,9 @@ func TestLateQuorumViewExpiresWithItsOwnRing(t *testing.T) {
 	}
 }
 
-// A ring loses a member before this node has received the ring's quorum view. The lost
-// member may have received the view, and so may hold a newer lease than this node knows
-// of. This node must wait for that newer lease to expire.
+// A ring loses a member before this node has received the ring's quorum view. The lost member may
+// have received the view and obtained a lease on it. This node must wait for that lease to expire,
+// although it never saw the view.
 func TestNodeWaitsOutLeaseOfMissedView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)

@@ -5,21 +5,24 @@ package quorum
 
 import "github.com/quorate/quorate/messaging"
 
-// Memory is what a node knows about the rules. It is lost when the node restarts.
+// Memory holds a node's knowledge of the quorum rules (see [Rule]). The knowledge is lost when the
+// node restarts.
 type Memory struct {
-	// Rule is the latest rule that is known to have taken effect. Next is a later proposal that
-	// may have taken effect on other nodes.
+	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
+	// newer proposed rule, which may already be in effect on other nodes.
 	Rule, Next Rule
-	// Informed is set once the node has seen a rule take effect. Until then, it may have
-	// forgotten a rule that it confirmed before its last restart.
+	// Informed is true once the node has seen a rule take effect since it started. Until then, the
+	// node may have forgotten a rule that it confirmed before its last restart.
 	Informed bool
-	// Target is the value to which the expected votes are being lowered, or 0.
+	// Target is the new value of the expected votes while they are being lowered. Otherwise it is
+	// 0.
 	Target uint32
-	// Full is the number of votes of the whole cluster.
+	// Full is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
 }
 
-// isInformed reports whether a node knows every rule that it has confirmed, or a later one.
+// isInformed reports whether the node that sent this Info can be trusted to remember the quorum
+// rules that it has confirmed. A node that has just restarted may have forgotten them.
 func (in Info) isInformed() bool {
 	if in.Memory == nil {
 		return in.Epoch > 0
@@ -27,12 +30,11 @@ func (in Info) isInformed() bool {
 	return in.Memory.Informed
 }
 
-// adoptLatestView finds the most recent quorate view among all members. From that view it
-// copies the expected votes, and whether wait_for_all has been satisfied. All members reach the
-// same result.
+// adoptLatestView copies two values from the most recent quorate view that any member has had: the
+// expected votes, and whether wait_for_all has been satisfied. All members reach the same result.
 //
-// Older views are not trusted, because a node that was paused still considers itself
-// quorate after the others have moved on.
+// Older views are ignored, because they may be stale. For example, a node that was paused still
+// considers itself quorate after the other nodes have formed a ring without it.
 func (c *Core) adoptLatestView(latest Info) {
 	waits, expected := true, latest.Expected
 	c.target = 0
@@ -75,8 +77,8 @@ func (c *Core) latestQuorateInfo() (out Info) {
 	return out
 }
 
-// adoptLatestRules copies the most recent rule and the most recent proposal that any member
-// knows. The argument is the result of latestQuorateInfo.
+// adoptLatestRules copies the most recent quorum rule and the most recent proposed rule from the
+// members' Info. The parameter is the Info of the member that was quorate most recently.
 func (c *Core) adoptLatestRules(latest Info) {
 	c.round = round{}
 	if !c.usesRules() {

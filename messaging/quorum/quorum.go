@@ -16,8 +16,8 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// These are the expected votes that carry over to the next membership. The value in
-	// effect now is stored in Core.nodes.
+	// This field holds the expected votes that the next membership starts with. The expected votes
+	// of the current membership are stored in Core.nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever
@@ -30,7 +30,8 @@ type Core struct {
 	full     uint32 // expected votes as configured
 	settling bool   // after a reload, the expected votes may drop to the configured value
 
-	// These fields are announced in the fields of [Info] and [Memory] with the same names.
+	// This node announces these values to the other members. They are documented at the fields of
+	// the same names in [Info] and [Memory].
 	tie        messaging.NodeID
 	epoch      uint64
 	base       uint64
@@ -145,9 +146,9 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// The expected votes may have been lowered elsewhere with the consent of a member that has
-	// restarted since. Only wait_for_all permits ignoring such members, because without it, a
-	// majority of freshly started nodes must be quorate.
+	// A restarted member may have forgotten that it agreed to lower the expected votes in another
+	// partition, so its votes should not count. They can be ignored only with wait_for_all. Without
+	// that option, a majority of freshly started nodes must be quorate.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
 	c.wfa = c.cfg.WaitForAll && !c.quorate
@@ -189,8 +190,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 }
 
 // shouldRestoreExpected reports whether the expected votes should drop back to the configured
-// value. They should if they were raised only by extra votes, and a reload has removed
-// those votes.
+// value. Giving a node extra votes at run time raises the expected votes. The expected votes drop
+// back once a reload has removed those extra votes.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -226,8 +227,9 @@ func (c *Core) DeviceStale() {
 	c.between = true
 }
 
-// DeviceAnswered records the device's answer during a ring change, without
-// recalculating quorum. The answer is announced with this node's next Info.
+// DeviceAnswered records whether the quorum device gives this node its vote during a ring change.
+// It does not recalculate quorum. The other members learn the device's answer from this node's next
+// Info.
 func (c *Core) DeviceAnswered(cast bool) {
 	if c.device&FlagDeviceRegistered == 0 {
 		return
@@ -268,8 +270,8 @@ func (c *Core) setDevice(f Flags) []Action {
 // DeviceAlive reports whether the quorum device is reporting its vote regularly.
 func (c *Core) DeviceAlive() bool { return c.device&FlagDeviceAlive != 0 }
 
-// DeviceDecides reports whether the quorum of a partition with these members depends on
-// the device's vote, according to the last known votes.
+// DeviceDecides reports whether a partition of these members is quorate with the quorum device's
+// vote, but not without it. It uses the last known votes of each member.
 func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
 	if c.device&FlagDeviceRegistered == 0 || c.cfg.Off {
 		return false

@@ -352,8 +352,8 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	})
 }
 
-// arbitrate withdraws the device's vote from all nodes and gives it to some nodes of at
-// most one partition.
+// arbitrate simulates a decision of the quorum device. It first withdraws the device's vote from
+// all nodes. It may then pick one partition and give the vote to some of that partition's nodes.
 func arbitrate(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) {
 	if cfg.Device.Name == "" {
 		return
@@ -421,8 +421,8 @@ func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging
 	}
 }
 
-// Node 2 was alone and has joined a ring whose other members have not announced their
-// state yet.
+// Node 2 was alone and has just joined a larger ring, whose other members have not announced their
+// votes yet. The quorum device's vote for the new ring must not make node 2 quorate on its own.
 func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
@@ -451,8 +451,9 @@ func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	}
 }
 
-// The arbitration server grants its vote and then withdraws it. Meanwhile, the node is
-// waiting for a lease to expire and has not announced its votes yet.
+// The arbitration server grants its vote and then withdraws it, before the node has announced its
+// votes on a new ring. This can happen while the node waits for a lease to expire. The node must
+// not announce the withdrawn vote.
 func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

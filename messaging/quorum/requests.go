@@ -16,8 +16,8 @@ var (
 	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
 
-// CheckExpected returns an error if the expected votes cannot be set to v. It uses only
-// information from the total order, so all members give the same answer.
+// CheckExpected returns an error if the expected votes cannot be set to v. All members give the
+// same answer, because the check uses only state that was delivered in the total order.
 func (c *Core) CheckExpected(v uint32) error {
 	total := c.orderedTotal()
 	if v < total || v == 0 {
@@ -41,9 +41,10 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.setExpected(nil, v)
 }
 
-// setExpected applies expected votes that an administrator has chosen. Lowering them, or setting
-// them to the votes present, overrides the rules for this membership, because that is how an
-// administrator declares that the absent nodes are down.
+// setExpected applies the expected votes that an administrator has chosen. An administrator
+// declares the absent nodes down by lowering the expected votes, or by setting them to the votes
+// present. Either request therefore exempts the current membership from the quorum rules (see
+// [Rule]).
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -101,9 +102,9 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // votes, the quorum device, and two_node together with the wait_for_all that it implies.
 // It must be called in the total order.
 //
-// An administrator may have given nodes more votes than configured, which raises the
-// expected votes. In that case the expected votes drop again once the members have
-// announced their configured votes.
+// Reconfigure also undoes any extra votes that an administrator gave to nodes at run time. Those
+// votes raised the expected votes, which drop back once the members have announced their configured
+// votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {

@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A round is the progress of replacing the rule within one membership.
+// A round tracks the replacement of the quorum [Rule] within one membership.
 //
-// The ring can break while a message has reached only some members, so a single message cannot
-// replace the rule. Instead, one member of a quorate partition proposes the new rule. Every
-// member records the proposal and confirms it, and it takes effect on a node when that node has
-// seen all confirmations. Every later partition that satisfies the old rule therefore contains
-// a node that knows the new one, and has to satisfy that too.
+// A single message cannot replace the rule, because the ring can break after the message has
+// reached only some members. Instead, one member of a quorate partition proposes the new rule.
+// Every member records the proposal and confirms it. A node puts the new rule into effect once it
+// has seen all confirmations. From then on, any partition that satisfies the old rule contains a
+// node that knows the new rule. That partition must therefore satisfy the new rule too.
 type round struct {
 	step        uint32             // number of this node's proposals
 	proposing   bool               // this node's last proposal has not taken effect yet
@@ -24,13 +24,14 @@ type round struct {
 	uninformed  bool               // a member has seen no rule take effect since it started
 }
 
-// participants lists the members that take part in rounds, which older releases do not.
+// participants lists the members that confirm proposed rules. Members that run an older release do
+// not confirm rules, so they are left out.
 func (c *Core) participants() []messaging.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Memory == nil })
 }
 
-// proposeIfNeeded appends a proposal if the rule is outdated and this node is the lowest
-// participant of a quorate partition.
+// proposeIfNeeded appends a [Propose] action if the quorum rule is outdated. Only one node of a
+// quorate partition proposes rules: the participant with the lowest node ID.
 func (c *Core) proposeIfNeeded(out []Action) []Action {
 	if !c.quorate || c.round.proposing || !c.usesRules() || !c.needsRule() && !c.rule.exists() && !c.next.exists() {
 		return out
@@ -38,8 +39,8 @@ func (c *Core) proposeIfNeeded(out []Action) []Action {
 	if p := c.participants(); len(p) == 0 || p[0] != c.cfg.Self {
 		return out
 	}
-	// An unfinished proposal may be in effect on absent nodes. It must be finished first, as in
-	// Paxos, because each node remembers only one proposal.
+	// Finish an interrupted proposal before making a new one, as in Paxos. The interrupted proposal
+	// may be in effect on absent nodes, and each node remembers only one proposal.
 	r := c.next
 	if !r.exists() {
 		r = c.wantedRule()
@@ -53,7 +54,8 @@ func (c *Core) proposeIfNeeded(out []Action) []Action {
 	return append(out, &Propose{r})
 }
 
-// wantedRule returns the rule that suits the current members and expected votes.
+// wantedRule returns the quorum rule that should be in effect, based on the current members and
+// expected votes.
 func (c *Core) wantedRule() Rule {
 	present, _ := c.nodeVotes()
 	r := Rule{Expected: c.nodes[c.cfg.Self].info.Expected}
@@ -69,9 +71,9 @@ func (c *Core) wantedRule() Rule {
 	}
 	switch {
 	case r.Expected < c.rule.Expected || present >= r.Expected:
-		// Absent nodes must not count toward lowered votes. For example, nodes 1, 2 and 3 of four
-		// lower the expected votes to three. If node 3 then joined node 4, each side would have
-		// two of three votes.
+		// When the expected votes are lowered, only the present nodes may vote. For example, nodes
+		// 1, 2 and 3 of four lower the expected votes to three. If node 4 could still vote and node
+		// 3 then joined it, each side would have two of three votes.
 		r.Voters = members
 	case len(c.rule.Voters) > 0:
 		r.Voters = maps.Clone(c.rule.Voters)
@@ -126,9 +128,9 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	return c.recalculate(nil)
 }
 
-// Left records that nodes announced their departure. With allow_downscale, a quorate node then
-// wants the expected votes lowered by their votes. That happens once the next membership has
-// turned out to be quorate without the lowering.
+// Left records that nodes have announced a clean departure. With allow_downscale, a quorate node
+// then plans to subtract their votes from the expected votes. The subtraction happens only after
+// the next membership has proved quorate under the old expected votes.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || !c.quorate {
 		return nil
@@ -149,8 +151,9 @@ func (c *Core) Left(ids []messaging.NodeID) []Action {
 	return nil
 }
 
-// WindowExpired ends the last_man_standing window and starts to lower the expected votes to
-// those of the members. It must be called in the total order, so that all members do the same.
+// WindowExpired ends the last_man_standing window. It starts lowering the expected votes to the sum
+// of the current members' votes. WindowExpired must be called in the total order, so that all
+// members do the same.
 func (c *Core) WindowExpired() []Action {
 	c.window = false
 	if !c.quorate || !c.cfg.LastManStanding {

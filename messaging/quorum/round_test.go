@@ -176,7 +176,8 @@ func TestMissedRequestDoesNotLeaveTwoQuorums(t *testing.T) {
 	}
 }
 
-// Node 1 wins a tie against nodes 3 and 5, helps to shrink the cluster, and restarts.
+// Node 1 is the tie breaker. It wins a tie against nodes 3 and 5, and its partition lowers the
+// expected votes. Node 1 then restarts and joins nodes 3 and 5, and must not win a tie for them.
 func TestRestartedTieBreakerDecidesNothing(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
@@ -191,7 +192,8 @@ func TestRestartedTieBreakerDecidesNothing(t *testing.T) {
 	}
 }
 
-// Restarted nodes do not count with last_man_standing, but an administrator can overrule that.
+// With last_man_standing, the votes of restarted nodes do not count toward quorum. An
+// administrator's request can make such nodes quorate anyway.
 func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	for name, request := range map[string]func(*Core) []Action{
 		"cancel wait_for_all": (*Core).CancelWaitForAll,
@@ -209,8 +211,9 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	}
 }
 
-// The older release lowered the expected votes to one while node 2 was being upgraded. It sends no
-// Memory and confirms nothing.
+// Node 1 runs an older release, so it sends no Memory and confirms no rules. It lowered the
+// expected votes to one while node 2 was being upgraded. Node 2 must accept that change when it
+// returns.
 func TestUpgradedNodeFollowsOlderRelease(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)

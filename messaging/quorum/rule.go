@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Rule says which partitions may be quorate. Two disjoint partitions never satisfy the same
-// rule. Rules are needed once the tie breaker or the expected votes can change, because nodes
-// that were away then count differently from those that took part in the change.
+// A Rule determines which partitions may be quorate. Two disjoint partitions never satisfy the same
+// rule. Rules are needed if the tie breaker or the expected votes can change at run time. A node
+// that was absent during such a change would otherwise count votes differently from the other
+// nodes.
 //
 // The zero value means that there is no rule. A rule is never modified after it has been proposed.
 type Rule struct {
@@ -21,8 +22,8 @@ type Rule struct {
 	Expected uint32
 	// Tie is the node that decides between exact halves, or 0.
 	Tie messaging.NodeID
-	// Voters holds the nodes whose votes count, with their votes. The sum is at most Expected.
-	// If the map is empty, all nodes count.
+	// Voters maps each node that may vote to its number of votes. Those votes add up to at most the
+	// Expected field. If the map is empty, all nodes may vote.
 	Voters map[messaging.NodeID]uint32
 }
 
@@ -52,19 +53,22 @@ func newerRule(a, b Rule) Rule {
 	return a
 }
 
-// usesRules reports whether rules can apply. They cannot with a quorum device or two_node,
-// because a minority of the nodes is then meant to have quorum.
+// usesRules reports whether this configuration uses quorum rules (see [Rule]). Rules require at
+// least half of the votes, so they are not used with a quorum device or two_node. Those options are
+// meant to give quorum to a minority of the nodes.
 func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.Device.Name == "" }
 
 // canShrink reports whether an option lowers the expected votes automatically.
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
-// needsRule reports whether an option changes the way in which votes are counted. Without such
-// an option, there is no rule until an administrator lowers the expected votes.
+// needsRule reports whether a configured option changes the tie breaker or the expected votes at
+// run time. Without such an option, no [Rule] exists until an administrator lowers the expected
+// votes.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
-// isAccepted reports whether the rules allow this membership to be quorate. It must satisfy
-// the rule in effect and also an unfinished proposal, which may be in effect on other nodes.
+// isAccepted reports whether the quorum rules allow this membership to be quorate. The membership
+// must satisfy the rule in effect. It must also satisfy any unfinished proposal, because that
+// proposal may be in effect on other nodes.
 //
 // A node that has restarted may have forgotten a rule that it confirmed. If informedOnly is
 // set, the votes of such nodes do not count.
@@ -78,8 +82,9 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 	return c.satisfies(c.rule, informedOnly) && c.satisfies(c.next, informedOnly)
 }
 
-// satisfies reports whether the members have more than half of a rule's votes, or exactly half
-// and the tie breaker. Nodes that have restarted never count toward a tie.
+// satisfies reports whether the members satisfy a quorum rule. They need more than half of the
+// rule's expected votes, or exactly half together with the tie breaker node. For a tie, the votes
+// of restarted nodes never count.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -102,8 +107,8 @@ func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	return 2*counted > expected || 2*informed == expected && c.hasTieBreaker(r)
 }
 
-// hasAllVotes reports whether the members have all the votes that any of them has known the
-// cluster to have. No other partition exists then.
+// hasAllVotes reports whether this partition has all votes of the cluster, in which case no other
+// partition exists. It uses the highest total that any member knows.
 func (c *Core) hasAllVotes() bool {
 	all := c.fullVotes()
 	for _, id := range c.members {
@@ -115,7 +120,8 @@ func (c *Core) hasAllVotes() bool {
 	return votes >= all
 }
 
-// fullVotes returns the votes of the whole cluster, as far as this node knows.
+// fullVotes returns the total votes of the cluster as far as this node knows, including the votes
+// of absent nodes.
 func (c *Core) fullVotes() uint32 {
 	if c.cfg.Tracking {
 		return max(c.full, c.tracked)
@@ -123,18 +129,19 @@ func (c *Core) fullVotes() uint32 {
 	return c.full
 }
 
-// hasTieBreaker reports whether a rule's tie breaker is a member. It does not count if it has
-// restarted, because it may have won a tie for the other half before.
+// hasTieBreaker reports whether a rule's tie breaker node is in this partition. A tie breaker that
+// has restarted is ignored, because it may have won a tie for the other half before the restart.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	return c.cfg.AutoTieBreaker && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
 }
 
 // winsTie reports whether this partition has exactly half of the votes and the tie breaker.
 //
-// In corosync, each node uses the tie breaker that it remembers, and half of an odd number,
-// rounded down, counts as half. Both can make two partitions quorate at once. For example, nodes
-// 2, 3 and 4 of four continue without node 1, so node 2 becomes the tie breaker. Then node 4 is
-// separated from 2 and 3 and joins node 1, which still considers itself the tie breaker.
+// Quorate differs from corosync here in two ways. In corosync, each node uses the tie breaker that
+// it remembers. Also, corosync rounds half of an odd number down. Either behavior can make two
+// partitions quorate at once. For example, nodes 2, 3 and 4 of four continue without node 1, so
+// node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3 and joins node 1, which still
+// considers itself the tie breaker.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }

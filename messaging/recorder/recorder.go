@@ -50,7 +50,7 @@ type segment struct {
 	count   uint64
 }
 
-// bodyRef is a large event body that a segment refers to instead of copying it.
+// A bodyRef points to the body of a large event, so that the segment need not copy the body.
 type bodyRef struct {
 	at   int // offset in records where the body belongs
 	body []byte
@@ -59,8 +59,8 @@ type bodyRef struct {
 // minReferencedBody is the minimum size of an event body that is referenced instead of copied.
 const minReferencedBody = 256
 
-// New creates a recorder whose segments hold the given number of bytes, but at least
-// MinSegment. A size of 0 selects DefaultSegment.
+// New creates a recorder. The size parameter is the size of a segment in bytes. A size of 0 selects
+// DefaultSegment, and any other size is raised to at least MinSegment.
 func New(size int) *Recorder {
 	if size == 0 {
 		size = DefaultSegment
@@ -68,10 +68,10 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// A segment may grow beyond the configured size, to snapshotFactor times the size of its
-// snapshot. This keeps a large state, such as one with full queues, from being copied
-// constantly. The growth stops at maxGrowth times the configured size, so that a burst of
-// large messages does not stay in memory for hours.
+// These constants let a segment grow beyond the configured size if its state snapshot is large, for
+// example because queues are full. Otherwise the large state would be copied constantly. The
+// segment may grow to snapshotFactor times the size of its snapshot. The growth stops at maxGrowth
+// times the configured size, so that a burst of large messages does not stay in memory for hours.
 const (
 	snapshotFactor = 4
 	maxGrowth      = 2
@@ -98,8 +98,8 @@ func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	s.bodies = s.bodies[:0]
 }
 
-// maxSlack limits the capacity of a reused buffer to this multiple of the segment size,
-// so that the memory of one huge message is eventually freed.
+// A buffer is reused only if its capacity is at most maxSlack times the segment size. That way, the
+// memory of one huge message is eventually freed.
 const maxSlack = 4
 
 func (r *Recorder) reuse(b []byte) []byte {
@@ -109,10 +109,9 @@ func (r *Recorder) reuse(b []byte) []byte {
 	return b[:0]
 }
 
-// Event records an event that the state machine has processed. The appendEvent function
-// must append the start of the encoded event to a slice, and return that slice and the
-// event's body separately. The recorder may retain the body, so the caller must not modify
-// it.
+// Event records an event that the state machine has processed. The appendEvent function encodes the
+// event in two parts. It appends the event's head to its argument, and returns the event's body
+// separately. The recorder may retain the body, so the caller must not modify the body afterwards.
 func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body []byte), sum uint32) {
 	if r == nil || !r.began {
 		return
@@ -120,7 +119,8 @@ func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body
 	s := &r.new
 	before := len(s.records)
 	head, body := appendEvent(r.head[:0])
-	// The difference is signed, because the clock may go back slightly between events.
+	// Store the time since the previous event as a signed number, because the clock may go back
+	// slightly.
 	b := binary.AppendVarint(s.records, int64(now-s.last))
 	b = binary.AppendUvarint(b, uint64(sum))
 	b = binary.AppendUvarint(b, uint64(len(head)+len(body)))
@@ -167,8 +167,8 @@ var (
 
 var table = crc32.MakeTable(crc32.Castagnoli)
 
-// Dump returns the content of a recording file. The final argument is the current state of
-// the state machine.
+// Dump returns the content of a recording file. The last parameter is the serialized current state
+// of the state machine.
 func (r *Recorder) Dump(h Header, final []byte) []byte {
 	var segments []*segment
 	if r != nil && r.began {

@@ -21,13 +21,14 @@
 //
 // # Ring changes
 //
-// A round belongs to one ring and is aborted when that ring ends. Its messages carry
-// the ring ID and are ignored on any other ring, so no node commits late. One gap
-// remains that no protocol can close: a node that is partitioned just as the deciding
-// vote is delivered may miss it. Committed changes are therefore numbered, and nodes
-// exchange their number and digest ([Stamp]) whenever they form a ring. A node that is
-// behind rereads its file ([Behind]). It applies the file if that is the change it
-// missed, and logs a warning otherwise ([Differs]).
+// A round belongs to one ring and is aborted when that ring ends. Its messages carry the ring ID
+// and are ignored on any other ring, so no node commits late.
+//
+// A node can still miss a commit if it is partitioned just as the deciding vote is delivered. No
+// protocol can prevent that. Committed changes are therefore numbered. Whenever nodes form a ring,
+// they exchange the number and the digest of their configuration ([Stamp]). A node with a lower
+// number rereads its file ([Behind]). If the file contains the missed change, the node applies the
+// file. Otherwise the node logs a warning ([Differs]).
 //
 // The package does not read files or keep time. Its caller does both.
 package reload

@@ -83,10 +83,10 @@ type Result struct {
 // An Action is one output of the reload state machine.
 type Action interface{ action() }
 
-// A Read action asks the caller to read this node's configuration file and to call
-// [Core.Read] with the result. The Theirs field holds the settings of the node that
-// started the reload, and is empty on that node itself. If the two files differ, the
-// caller should describe the differences in the result's Faults.
+// A Read action asks the caller to read this node's configuration file and to pass the result to
+// [Core.Read]. The field named Theirs holds the settings of the node that started the reload. That
+// field is empty on the starting node itself. If the two nodes' settings differ, the caller should
+// describe the differences in Result.Faults.
 type Read struct {
 	Round  Round
 	Theirs []byte
@@ -113,12 +113,12 @@ type Behind struct {
 	Stamp Stamp
 }
 
-// A Differs action reports that this node's configuration differs from a peer's, and that
-// rereading this node's file does not remove the difference.
+// A Differs action reports that this node's configuration differs from a peer's, even after this
+// node has reread its file.
 type Differs struct{ Node messaging.NodeID }
 
-// A Patience action starts the timeout of a reload. When the timeout expires, the caller
-// must call [Core.Expired].
+// A Patience action asks the caller to start the timer for a reload attempt. When the timer
+// expires, the caller must call [Core.Expired].
 type Patience struct{ Round Round }
 
 func (*Read) action()     {}
@@ -152,7 +152,8 @@ func New(self messaging.NodeID, running Digest) *Core {
 	return &Core{self: self, stamp: Stamp{Digest: running[:]}}
 }
 
-// Stamp returns the stamp that this node announces to the others.
+// Stamp returns the [Stamp] of the running configuration, which this node announces to the other
+// nodes.
 func (c *Core) Stamp() Stamp { return c.stamp }
 
 // Ask starts a reload for a local client.
@@ -168,8 +169,9 @@ func (c *Core) Ask() []Action {
 	return []Action{&Read{Round: *c.asked}}
 }
 
-// Wants reports whether the given reload attempt is still waiting for this node to read
-// its file. If not, the caller must neither stage the configuration nor call [Core.Read].
+// Wants reports whether reload attempt r is still waiting for this node to read its configuration
+// file. If the result is false, the caller must neither stage the configuration nor call
+// [Core.Read].
 func (c *Core) Wants(r Round) bool {
 	return c.open != nil && *c.open == r && !c.hasVoted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
 }
@@ -295,7 +297,8 @@ func (c *Core) decide() []Action {
 	return out
 }
 
-// abort aborts a reload attempt.
+// abort ends the reload attempt in progress without applying it. If a local client requested the
+// reload, the client gets err.
 func (c *Core) abort(err error, reasons []string) []Action {
 	if reasons == nil {
 		reasons = []string{err.Error()}
@@ -312,14 +315,14 @@ func (c *Core) abort(err error, reasons []string) []Action {
 	return out
 }
 
-// Expired handles the timeout of a round.
+// Expired cancels a reload attempt whose timer has expired.
 func (c *Core) Expired(r Round) []Action {
 	switch {
 	case c.open != nil && *c.open == r:
 		return []Action{&Submit{Message{Kind: Cancel, Round: r}}}
 	case c.asked != nil && *c.asked == r:
-		// The Prepare message may still be in flight. If so, the Cancel message that
-		// follows it will end the reload.
+		// This node's Prepare message may still be in flight. Send a Cancel message after it, so
+		// that the other nodes end the reload if Prepare does arrive.
 		c.asked = nil
 		return []Action{
 			&Submit{Message{Kind: Cancel, Round: r}}, &Drop{},
@@ -329,8 +332,8 @@ func (c *Core) Expired(r Round) []Action {
 	return nil
 }
 
-// Changing records that a new ring has formed but is not synchronized yet.
-// Any reload in progress is aborted.
+// Changing records that a new ring has formed but is not synchronized yet. It aborts any reload in
+// progress.
 func (c *Core) Changing(ring messaging.RingID) []Action {
 	c.ring, c.members = ring, nil
 	return c.abort(ErrRing, nil)
@@ -362,13 +365,14 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching reports whether this node still has to reread its file in response to the given
-// [Behind] action.
+// Catching reports whether a [Behind] action is still current. If so, this node must reread its
+// configuration file to catch up.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }
 
-// Follow handles the result of reading the file for a Behind action.
+// Follow completes a [Behind] action with the result of rereading this node's configuration file.
+// It commits the file if the file matches the peer's newer configuration.
 func (c *Core) Follow(b Behind, res Result) []Action {
 	if !c.Catching(b) {
 		return nil // a round or a ring change intervened

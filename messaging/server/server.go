@@ -19,8 +19,8 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// A Bus is the interface that the server exposes: a bus and its administrative
-// operations.
+// A Bus is the interface that the server exposes. It combines the client operations and the
+// administrative operations of the messaging daemon.
 type Bus interface {
 	messaging.Bus
 	messaging.Admin

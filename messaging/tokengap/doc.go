@@ -10,10 +10,11 @@
 //
 // # Choosing the timeout
 //
-// [Least] recommends twice the longest gap, and [Short] warns about a timeout below 1.5
-// times that gap. This is the rule that the Linux-HA FAQ gives for heartbeat's deadtime
-// under heavy load, which involves the same trade-off: a few weeks of observation do
-// not show the worst case, but a longer timeout delays the detection of every real
-// failure. The margin between the two factors also prevents repeated advice. A longer
-// timeout makes an idle ring hold the token longer, which lengthens all gaps.
+// [Least] recommends twice the longest gap, and [Short] warns about a timeout below 1.5 times that
+// gap. The Linux-HA FAQ gives the same rule for Heartbeat's deadtime setting under heavy load. The
+// rule is a compromise: a few weeks of observation do not show the worst case, but a longer timeout
+// delays the detection of every real failure.
+//
+// With a longer timeout, an idle ring holds the token longer, so all gaps grow. The margin between
+// the factors 2 and 1.5 keeps that growth from triggering another recommendation.
 package tokengap

@@ -21,8 +21,8 @@ type Event interface{ event() }
 // if it has never persisted one. Ring IDs must never be reused. If the saved number was
 // lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
 //
-// Durable is the highest number that the caller has already persisted for this start, or 0
-// if it has not persisted any.
+// The Durable field is the highest ring sequence number that the caller has reserved on disk in
+// advance for this run, or 0 if it has reserved none.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
 // A Recv event carries a packet from another node. The caller must already have decrypted
@@ -42,9 +42,9 @@ type Timer struct{ ID TimerID }
 // The caller must first check with [Core.Room] that the message fits in the queue.
 type Submit struct {
 	Body []byte
-	// Flow identifies the local sender. Messages of one flow stay in order. A small
-	// message may overtake queued messages of other flows if its own flow has none
-	// queued; see Core.Quick. Messages of flow 0 never overtake.
+	// Flow identifies the local sender. Messages of one flow stay in order. A small message may
+	// overtake the queued messages of other flows, provided that its own flow has no queued
+	// messages; see Core.Quick. Messages of flow 0 never overtake.
 	Flow uint64
 	// Sync marks a message as part of the synchronization that follows the installation of
 	// a new ring. With Config.HoldForSync, sync messages are sent immediately, while other
@@ -53,15 +53,15 @@ type Submit struct {
 	Sync bool
 }
 
-// A SuspectDown event reports peers that the link layer considers dead. Peers that went
-// silent together must be reported in one event. Otherwise a node that can no longer
-// receive anything would first report only one peer as dead, and the remaining peers would
-// believe that report.
+// A SuspectDown event reports peers that the link layer considers dead. Peers that went silent
+// together must be reported in one event. This matters if the local node has stopped receiving
+// altogether. If that node declared its peers dead one at a time, the remaining peers would believe
+// its first report and evict a healthy node.
 type SuspectDown struct{ Nodes []messaging.NodeID }
 
-// A SuspectCleared event withdraws a [SuspectDown] event, or reports that a node is
-// reachable for the first time. The state machine then contacts the node immediately. Any
-// packet from the node also clears the suspicion.
+// A SuspectCleared event reports that a node is reachable, either for the first time or again after
+// a [SuspectDown] event. The state machine then contacts the node immediately. Any packet from the
+// node also cancels an earlier SuspectDown event.
 type SuspectCleared struct{ Node messaging.NodeID }
 
 // A Leave event makes this node announce a clean departure. The state machine ignores all
@@ -87,10 +87,10 @@ type Exclude struct{ Nodes []messaging.NodeID }
 // about the same time.
 type Reconfigure struct{ Config Config }
 
-// A Persisted event answers a [PersistRingSeq] action and reports that the number Seq is
-// durable. The state machine asks well before it needs the number, so the caller may
-// answer late and deliver other events in the meantime. The state machine does not agree
-// to a ring until that ring's number is durable.
+// A Persisted event answers a [PersistRingSeq] action. It reports that the ring sequence number Seq
+// has reached the disk. The state machine does not agree to a ring until that ring's number is on
+// disk. However, it requests each write well in advance, so the caller may answer late and deliver
+// other events in the meantime.
 type Persisted struct{ Seq uint64 }
 
 func (*Persisted) event()      {}
@@ -159,20 +159,22 @@ const (
 // ConfChange installs a configuration. A node's first configuration is Regular; after
 // that, Transitional and Regular alternate.
 //
-// In a Transitional configuration, Members are the nodes that move together from the
-// old ring to the new one, and Left are the other members of the old ring. The messages
-// delivered between it and the next Regular configuration are the remaining messages of
-// the old ring.
+// In a Transitional configuration, the Members field lists the nodes that move together from the
+// old ring to the new ring. The Left field lists the other members of the old ring. The old ring's
+// remaining messages are delivered after this configuration and before the next Regular
+// configuration.
 //
-// In a Regular configuration, Joined are the members that did not come from the old
-// ring. A node that was on another ring in between appears both in Left and in Joined.
+// In a Regular configuration, the Joined field lists the members that did not come from the old
+// ring. A former member that has meanwhile been on another ring is listed in both the Left field
+// and the Joined field.
 type ConfChange struct {
 	Kind    ConfKind
 	Ring    messaging.RingID
 	Members []messaging.NodeID
 	Joined  []messaging.NodeID
 	Left    []messaging.NodeID
-	// LeftClean lists those nodes in the Left field that announced their departure.
+	// LeftClean lists the departed nodes that announced their departure. It is a subset of the Left
+	// field.
 	LeftClean []messaging.NodeID
 	// Version is the protocol version used on this ring: the highest one that all
 	// members support. It is set only for a Regular configuration.
@@ -207,7 +209,6 @@ func (*Notice) action()         {}
 //	func (c *Core) Members() []messaging.NodeID // a sorted copy of its members
 //	func (c *Core) Digest() uint64              // a hash of the state, for comparing replays
 //
-// The now argument is monotonic time, including time spent suspended, since any fixed
-// origin. Step never blocks. The returned slice and its actions are valid until the
-// next Step. The slices inside an action (Packet, Body, Members and so on) remain valid
-// after that.
+// The time passed to Step is monotonic, has any fixed origin, and includes time spent suspended.
+// Step never blocks. The returned slice and its actions are valid until the next call to Step. The
+// slices inside an action (Packet, Body, Members and so on) remain valid after that call.

@@ -16,25 +16,24 @@ import (
 // complain would stay, the other would rejoin through a common neighbor, and the ring
 // would be re-formed forever.
 //
-// JOIN and merge detect packets therefore list the nodes that their sender cannot hear. If
-// a newcomer lacks two-way connectivity with some member, a ring admits it only if the
-// resulting ring is better: larger, or of equal size with lower node IDs. Because each
-// change improves the ring, the process terminates, and the same connectivity always
-// produces the same rings.
+// To decide, nodes list the peers that they cannot hear in their JOIN and merge detect packets. A
+// newcomer may lack two-way connectivity with some member. The ring then admits the newcomer only
+// if the result is a better ring. A ring is better if it is larger, or if it has the same size and
+// lower node IDs. Each change improves the ring, so the changes eventually stop, and the same
+// connectivity always produces the same rings.
 //
-// A report can be slightly out of date. For example, node 2 reports that node 1 is
-// dead, then node 1 restarts and node 3 hears it first. A newcomer therefore waits
-// before a member is evicted in its favor. That gives node 2 time to hear node 1 and
-// withdraw its report.
+// These connectivity reports can be slightly out of date. For example, node 2 reports that node 1
+// is dead. Node 1 then restarts, and node 3 hears node 1 before node 2 does. The ring therefore
+// waits before it evicts a member in favor of a newcomer. The wait gives node 2 time to hear node 1
+// and withdraw its report.
 
 // minAdmissionWait delays evicting a member in favor of a joining node. The joining node
 // must have been unable to reach the member for this long, or for the token timeout if
 // that is longer.
 //
-// The wait is needed because a node that was just plugged in does not reach all its
-// neighbors at once: the kernel retries address resolution for each neighbor only once a
-// second. An evicted member would be fenced, so the wait allows for several of those
-// retries.
+// The wait is needed because a node that was just plugged in reaches some neighbors later than
+// others. The kernel retries address resolution for each neighbor only once a second. The wait
+// allows for several such retries, because a member that is evicted by mistake would be fenced.
 const minAdmissionWait = 3 * time.Second
 
 // A report is another node's latest list of the nodes that it cannot hear.
@@ -43,8 +42,8 @@ type report struct {
 	deaf nodeSet
 }
 
-// Each doubt records for how long a joining node has lacked two-way connectivity with
-// some member.
+// A doubt records how long a joining node has lacked two-way connectivity with some member of the
+// ring.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
@@ -181,9 +180,10 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 	}
 }
 
-// tryAdmit reports whether a joining node and the other members of its ring would make this
-// ring better (larger, or of equal size with lower IDs). If so, it marks as failed any
-// current members that do not fit into the better ring.
+// tryAdmit decides whether to admit a joining node together with the other members of that node's
+// ring. It returns true if the result is a better ring, which means a larger ring, or a ring of
+// equal size with lower node IDs. In that case, it marks the current members that do not fit into
+// the better ring as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -209,10 +209,10 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// shouldDropMembers reports whether to drop the members that a joining node lists as failed. It
-// computes the best ring from the current members and the joining nodes. The result is
-// true if that ring includes the local node, omits the listed members, and is better than
-// the current ring.
+// shouldDropMembers decides whether to believe a joining node that lists some members of this ring
+// as failed. It computes the best possible ring from the current members and the joining nodes. The
+// result is true if the best ring includes the local node, omits the listed members, and is better
+// than the current ring.
 func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {

@@ -39,10 +39,10 @@ func (c *Core) onCommit(ct *wire.Commit) {
 	switch {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
-		// This node had agreed to exactly these members when the commit token was created.
-		// Accept the token even if more nodes have been discovered since then; they can
-		// join once the ring is installed. Refusing the token would make every member that
-		// has already committed wait for a token timeout.
+		// The commit token lists exactly the members that this node had agreed to when the token
+		// was created. Accept the token even if more nodes have been discovered since then. Those
+		// nodes can join once the ring is installed. If this node refused the token, every member
+		// that has already committed would wait for a token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)
@@ -68,7 +68,8 @@ func commitNodes(ct *wire.Commit) nodeSet {
 func (c *Core) enterCommit(ct *wire.Commit) {
 	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
 	if !ct.Speaks.Valid() {
-		// Two members have no protocol version in common and have not reported it yet.
+		// Abandon the ring. Two of its members have no protocol version in common, and neither has
+		// reported the other as down yet.
 		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}

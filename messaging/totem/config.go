@@ -40,9 +40,10 @@ type Config struct {
 	// layer reports a failure sooner, this timeout makes up most of the time needed to
 	// detect a dead node.
 	Token time.Duration
-	// Patience is added to the token timeout as long as all members are still reachable.
-	// The token is retransmitted during that time. Use it only if the caller reports
-	// silent nodes with [SuspectDown] events. Zero disables the extension.
+	// Patience is extra time to wait for the token after the token timeout has expired. It applies
+	// only while all members are still reachable, so set it only if the caller reports silent nodes
+	// with [SuspectDown] events. The token is retransmitted during the extra time. Zero disables
+	// the extension.
 	Patience time.Duration
 	// TokenRetransmit is how long to wait for evidence that the next member got the
 	// token before retransmitting it. If it is 0, it is set to
@@ -69,8 +70,9 @@ type Config struct {
 	// without progress. After that, the node leaves the ring, provided that at least one
 	// token timeout has also passed.
 	FailToReceive int
-	// SeqnoUnchanged is the number of rotations without messages after which the last
-	// sender holds the token. The default in corosync is 30.
+	// SeqnoUnchanged is the number of token rotations without new messages after which the ring
+	// counts as idle. The node that sent the last message then holds the token. The default in
+	// corosync is 30.
 	SeqnoUnchanged int
 	// Window limits the number of packets that all nodes together send in one token
 	// rotation. With a small window, sending takes more rotations. With a large window,
@@ -93,10 +95,10 @@ type Config struct {
 	// MTU is the maximum size of a packet in bytes. In very large clusters, tokens, JOIN
 	// packets and commit tokens may exceed it.
 	MTU int
-	// SendQueue limits the bytes queued for sending, where each message counts as its
-	// size plus messageCost. A message of any size is accepted while the queue is less
-	// than half full. A long queue adds latency, so the default is only slightly more
-	// than two token visits can send.
+	// SendQueue limits the size of the send queue in bytes. Each message counts as its size plus
+	// messageCost. A message of any size is accepted while the queue is less than half full. A long
+	// queue adds latency, so the default is only slightly more than a node can send in two token
+	// visits.
 	SendQueue int
 	// If HoldForSync is set, ordinary messages are held back after a new ring is
 	// installed, until a [SyncDone] event arrives.
@@ -135,7 +137,8 @@ func DefaultConfig(self messaging.NodeID, nodes int) Config {
 	}
 }
 
-// Derive computes the derived timers that are still zero.
+// Derive computes TokenRetransmit, Hold and Consensus from the token timeout. It changes only those
+// of the three fields that are zero.
 func (c *Config) Derive() {
 	if c.TokenRetransmit == 0 && c.TokenRetransmitsBeforeLoss > 0 {
 		ms := float64(c.Token.Milliseconds()) / (float64(c.TokenRetransmitsBeforeLoss) + 0.2)

@@ -121,9 +121,8 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital reports whether the packets that are sent in response to an event should be
-// protected against loss. It returns true while a ring is being formed, and when the token
-// is retransmitted.
+// Vital reports whether the packets that an event causes are important enough to send on all links.
+// That is the case while a ring is being formed, and for a retransmitted token.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
 	return c.state != Operational || ok && t.ID == TimerRetransmit
@@ -241,7 +240,8 @@ func (c *Core) onPersisted(seq uint64) {
 // reach the disk before it emits a notice.
 const diskWaitsBeforeNotice = 3
 
-// waitsForDisk reports whether ring number seq is not yet durable, and counts the wait.
+// waitsForDisk reports whether ring number seq has yet to be written to disk. It counts such waits
+// and emits a notice when they pile up.
 func (c *Core) waitsForDisk(seq uint64) bool {
 	if seq <= c.durable {
 		return false

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A snapshot is a snapshot of a node that was taken just after its protocol state changed.
-// It includes the packets that the node received next, encoded as fuzz input.
+// A snapshot holds a node's serialized state, taken just after a change of its protocol state. It
+// also holds the packets that the node received next, encoded as fuzz input.
 type snapshot struct {
 	state []byte
 	at    time.Duration

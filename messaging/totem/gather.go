@@ -81,7 +81,8 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.reports.update(from, j.Deaf)
 	switch c.state {
 	case Operational:
-		// Ignore a JOIN that rejects this node or that predates the current ring.
+		// Ignore a JOIN packet that lists this node as failed. Also ignore a member's JOIN packet
+		// from before the current ring.
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
@@ -150,10 +151,10 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// Only a member of this node's last ring may declare that its fellow members have
-		// failed. A newcomer with wrong information must not be able to evict them. Such a
-		// newcomer would keep repeating its claim, so leave the newcomer out of the ring
-		// for now.
+		// The sender is a newcomer and claims that members of this node's last ring have failed.
+		// Only a member of that ring may make such a claim, because a misinformed newcomer must not
+		// be able to evict members. The newcomer would keep repeating its claim, so leave the
+		// newcomer out of the ring for now.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -191,10 +192,10 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// onConsensusTimeout handles the consensus timeout. It marks the nodes that have not agreed
-// as failed, and restarts the membership negotiation. If all nodes have agreed, it first
-// waits one token timeout for the commit token. The again argument is true if that wait
-// has expired too.
+// onConsensusTimeout marks the nodes that have not agreed to the membership as failed, and restarts
+// the membership negotiation. If all nodes have agreed, only the commit token is missing, so the
+// method first waits one token timeout for that token. The boolean parameter is true when that
+// second wait has expired too.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -280,9 +281,9 @@ func (c *Core) onSuspectDown(dead []messaging.NodeID) {
 	}
 }
 
-// exclude leaves members out of the next ring at the request of the layer above. These
-// members are not suspected of being dead, so their removal counts as an eviction and can
-// lead to backoff.
+// exclude leaves members out of the next ring at the request of the layer above. These members are
+// still alive, so their removal counts as an eviction. A node that is evicted repeatedly must wait
+// before it may rejoin.
 func (c *Core) exclude(unfit []messaging.NodeID) {
 	out := c.memb.filter(func(n messaging.NodeID) bool { return n != c.self && slices.Contains(unfit, n) })
 	if c.state == Operational && len(out) > 0 {
@@ -291,7 +292,8 @@ func (c *Core) exclude(unfit []messaging.NodeID) {
 	}
 }
 
-// isParticipant reports whether node n takes part in the current ring or negotiation.
+// isParticipant reports whether node n is a member of the current ring, or a candidate for the ring
+// that is being formed.
 func (c *Core) isParticipant(n messaging.NodeID) bool {
 	switch c.state {
 	case Operational:
@@ -314,8 +316,8 @@ func (c *Core) onNodeReachable(n messaging.NodeID) {
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
 	case c.state == Operational && !c.memb.has(n) && !c.penalties.isAnyBlocked(c.now):
-		// Normally only the ring's representative sends merge detect packets. This node
-		// sends one too, to withdraw its earlier report that it cannot hear node n.
+		// Withdraw this node's earlier report that it cannot hear node n. Such reports travel in
+		// merge detect packets, so send one even though this node is not the ring's representative.
 		c.broadcastMergeDetect(false)
 	}
 }

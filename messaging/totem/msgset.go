@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A slot holds the message with one sequence number.
+// A slot holds the message for one sequence number, or records that the message is still missing.
 type slot struct {
 	packet   []byte // the whole Mcast packet, nil while it is missing
 	origin   messaging.NodeID

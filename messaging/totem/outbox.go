@@ -14,7 +14,7 @@ type outbox struct {
 	timers   []SetTimer
 }
 
-// maxSlab limits the capacity that an outbox retains between steps.
+// maxSlab is the largest number of actions for which an outbox keeps its memory between steps.
 const maxSlab = 4096
 
 func (o *outbox) reset() {

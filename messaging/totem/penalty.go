@@ -13,9 +13,9 @@ import (
 // backoff, a node with one-way connectivity would join and be evicted forever, and would
 // stall the whole ring each time.
 //
-// The local node sends no merge detect packets while it keeps an evicted node waiting.
-// Otherwise the evicted node would try to merge, time out, and apply backoff to the local
-// node in turn. The two backoff periods might then never end at the same time.
+// While an evicted node is in backoff, the local node sends no merge detect packets. Such a packet
+// would make the evicted node try to merge. That attempt would time out, and the evicted node would
+// put the local node in backoff too. The two backoff periods might then never end at the same time.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction

@@ -34,9 +34,9 @@ func AppendEvent(b []byte, ev Event) []byte {
 	return append(b, body...)
 }
 
-// AppendEventHead is like [AppendEvent], but returns the event's packet or message as a
-// separate result instead of copying it. The full encoding is the concatenation of the two
-// results. The returned body must not be modified.
+// AppendEventHead is like [AppendEvent], but does not copy the event's packet or message. It
+// returns that data as the second result, which the caller must not modify. The full encoding is
+// the first result followed by the second.
 func AppendEventHead(b []byte, ev Event) (head, body []byte) {
 	a := archive{b: b}
 	switch ev := ev.(type) {
@@ -152,11 +152,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // sumEdge is the number of bytes at each end of a packet or message that Sum includes.
 const sumEdge = 64
 
-// Sum returns a checksum of the actions of one step, which is used to compare a replay
-// with the original run. It is computed at every step, so it must be cheap. For a long
-// packet or message, it therefore covers only the length and the first and last bytes. The
-// remaining bytes came from an event, and are checked when the state machine's state is
-// compared.
+// Sum returns a checksum of the actions of one step. A replay compares this checksum with that of
+// the original run. Sum runs at every step and must be cheap. For a long packet or message, it
+// therefore covers only the length and a few bytes at each end. The skipped bytes were copied from
+// a recorded event, and a replay checks them when it compares the state.
 func Sum(actions []Action) (sum uint32) {
 	var head [32]byte
 	put := func(kind byte, x uint32, y, z uint64, body []byte) {

@@ -30,9 +30,9 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 	c.forwardCommit(ct)
 }
 
-// planRetrans lists the messages of the old ring that this node must retransmit. These are
-// the messages that some member may be missing, unless a member with a lower node ID is
-// known to have them.
+// planRetrans lists the messages of the old ring that this node must retransmit. It includes each
+// message that some member may be missing. It skips a message if a member with a lower node ID is
+// known to have it, because that member retransmits the message.
 func (c *Core) planRetrans(ct *wire.Commit) {
 	c.retrans = nil
 	low, high := c.cur.aru, c.cur.high
@@ -90,12 +90,15 @@ func (c *Core) recoverCopy(packet []byte) {
 	}
 }
 
-// recoveryVisit handles the part of a token visit that is specific to recovery. Recovery
-// ends in three stages. First, one rotation with the retransmit flag clear shows that no
-// member has anything left to send. The next rotation determines the last sequence number.
-// Finally, the token's aru (all received up to) must equal that number for two more
-// rotations. Every member then has all messages, and knows that the other members have
-// them too.
+// recoveryVisit handles the part of a token visit that is specific to recovery. Recovery ends in
+// three stages:
+//
+//  1. The token makes one rotation with its Retransmit flag clear. This shows that no member has
+//     anything left to send.
+//  2. The next rotation determines the sequence number of the last message.
+//  3. For two more rotations, the token's Aru field ("all received up to") must equal that number.
+//
+// Every member then has all messages, and knows that the other members have them too.
 func (c *Core) recoveryVisit(t *wire.Token) {
 	if len(c.retrans) > 0 {
 		if !t.Retransmit {

@@ -33,7 +33,7 @@ type script struct {
 	drops []*dropRule
 	show  map[string]bool // kinds of actions to print
 	gen   [][numTimers]int
-	// speaks overrides the protocol versions that nodes support, to simulate other
+	// This map overrides the protocol versions that individual nodes support, to simulate other
 	// releases.
 	speaks map[int]protocol.Range
 }

@@ -32,17 +32,17 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// These constants limit the small messages that overtake the regular queue. maxQuick
-// limits their total size in bytes. maxQuickRun limits how many consecutive packets they
-// may fill before the regular queue gets a turn.
+// Small messages may overtake the regular send queue (see Core.Quick). maxQuick limits the total
+// size of such waiting messages in bytes. After maxQuickRun consecutive packets of such messages,
+// the regular queue gets a turn.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32
 )
 
-// Quick reports whether a message would overtake the messages that are already queued. A
-// message overtakes them if it is small and its sender (flow) has no messages in the
-// regular queue.
+// Quick reports whether a new message would overtake the messages in the regular send queue. A
+// message may overtake them if it is small and if none of them has the same sender. The flow
+// parameter identifies the sender.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)

@@ -23,9 +23,9 @@ const (
 // packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer holds the state of one protocol timer. The real timer, which the caller runs, is
-// restarted only when the deadline moves earlier. It may therefore expire before the
-// deadline. This saves two timer operations per token.
+// A timer holds the deadline of one protocol timer. The caller runs a real timer for it. The real
+// timer is restarted only when the deadline moves earlier, which saves two timer operations per
+// token. As a result, the real timer may expire before the deadline.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -82,9 +82,9 @@ func (c *Core) onTimer(id TimerID) {
 	}
 }
 
-// detectPause detects that this process was paused, in which case the packets in its sockets
-// are older than they appear. A long gap between two steps indicates a pause, because
-// TimerPause otherwise causes a step at least five times per token timeout.
+// detectPause checks whether this process was paused. After a pause, the packets in the process's
+// sockets are older than they appear. TimerPause normally causes at least five steps per token
+// timeout, so a long gap between two steps indicates a pause.
 func (c *Core) detectPause() {
 	gap := c.now - c.lastStep
 	c.lastStep = c.now
@@ -97,11 +97,11 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// minPauseAllowance is the least amount by which the token timeout may be extended when this
-// process is paused. The limit is one token timeout if that is longer. The allowance is
-// generous because suspending or migrating a virtual machine stops it for seconds,
-// possibly together with all nodes on the same host. If the peers did keep running, their
-// packets will show that.
+// When this process is paused, the token timeout is extended by the length of the pause. The
+// extension is limited to minPauseAllowance or one token timeout, whichever is longer. The limit is
+// generous because suspending or migrating a virtual machine stops it for seconds, possibly
+// together with all nodes on the same host. If the peers kept running instead, their packets reveal
+// that after the pause.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout by the time for which this process was paused,

@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Free only the messages that both of the last two tokens report as received by
-		// everyone (the Aru field). One token is not enough, because a member may raise
-		// Aru without knowing that a later member is missing more messages. That later
-		// member lowers Aru again before the token returns.
+		// Free a message only after two consecutive tokens have shown, in their Aru field, that
+		// every member has it. One token is not enough. A member may raise Aru without knowing that
+		// a later member is still missing messages. That later member lowers Aru again before the
+		// token returns.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,9 +59,10 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// updateAru updates the token's Aru field, the sequence number up to which all messages have
-// been received. It overwrites the field with this node's value in three cases: this
-// node's value is lower, this node was the last to set the field, or no node has set it.
+// updateAru updates the token's Aru ("all received up to") field. Each node also has its own value:
+// the sequence number up to which it has received all messages. This node writes its own value into
+// the token in three cases: the value is lower than the token's, this node was the last to lower
+// the field, or no node has lowered the field.
 func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -96,9 +97,9 @@ func (c *Core) acceptToken(t *wire.Token) {
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
-// The other nodes only note that the token may be held, so that they can ask for it when
-// they want to send. A node that is the only sender (see Core.isSoleSender) keeps the
-// token immediately.
+// The other nodes only record that the token may be held, so that they know to request the token
+// when they want to send. If only one node is sending (see Core.isSoleSender), that node keeps the
+// token without waiting for the ring to become idle.
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -124,8 +125,8 @@ func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	return c.held
 }
 
-// If only one node is sending, one message at a time, it keeps the token between
-// messages. Each message then costs one packet instead of a full rotation.
+// These constants apply when a single node sends one message at a time. That node keeps the token
+// between messages, so each message costs one packet instead of a full rotation.
 const (
 	// maxTokenStay limits how long one node keeps the token to send its messages. The limit is
 	// needed because a member that missed the last message notices the loss only when it
@@ -138,24 +139,23 @@ const (
 )
 
 // isSoleSender reports whether this node is the only sender and is sending one message at a time.
-// That is the case if exactly one message is queued, no other node has sent since this
-// node's last message, and all members have received all messages. This node must have the
-// token.
+// Three conditions must hold: exactly one message is queued, this node sent the ring's last
+// message, and all members have received all messages. Call isSoleSender only while this node has
+// the token.
 func (c *Core) isSoleSender(t *wire.Token) bool {
 	return c.state == Operational && len(c.memb) > 1 && !c.waitSync &&
 		c.queue.Len() == 1 && c.quick.Len() == 0 && c.syncQueue.Len() == 0 &&
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations is how many idle rotations must pass before the token may be held, if a
-// member is missing messages. A member requests a missing message only after a minimum
-// delay, which takes many rotations on a fast network. The token must keep moving until
-// then.
+// lossyIdleRotations is how many idle rotations the token must make before it may be held while a
+// member is missing messages. A member requests a missing message only after a minimum delay. The
+// token must keep moving during that delay, which lasts many rotations on a fast network.
 const lossyIdleRotations = 30
 
-// firstHold is the time for which the token is held at first. The time doubles with each
-// idle rotation, up to Config.Hold. It starts short because another node may want the
-// token, and that node's request to cancel the hold may be lost.
+// firstHold is how long a node holds the token when the ring first becomes idle. The hold time
+// doubles with each idle rotation, up to Config.Hold. The first hold is short because another node
+// may want the token, and its request to cancel the hold may be lost.
 const firstHold = 4 * time.Millisecond
 
 func (c *Core) holdTime(t *wire.Token) time.Duration {
@@ -326,17 +326,17 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// The token is retransmitted if there is no sign of its arrival within
-// Config.TokenRetransmit. A node that was holding the token would have released it by
-// then.
+// These constants speed up token retransmission on a lossy network. Normally, a node retransmits
+// the token if it sees no sign of the token's arrival within Config.TokenRetransmit. That wait is
+// longer than any node holds the token.
 //
-// One loss makes more losses likely, and the token timeout leaves time for only a few such
-// waits. At the normal retransmission rate, three nodes with 30% packet loss would re-form
-// the ring six times a minute. With 50% loss they would hardly ever have a ring.
+// The token timeout leaves time for only a few such retransmissions, and one lost packet makes more
+// losses likely. At the normal rate, three nodes with 30% packet loss would re-form the ring six
+// times a minute. With 50% loss, they would hardly ever have a ring.
 //
-// After a loss, the token is therefore retransmitted lossyRetransmitFactor times as
-// often, for the next lossyVisits visits. Each further retransmission restarts that
-// period, unless the token is being held. A ring without packet loss is unaffected.
+// After a token has been lost, the retransmission interval is therefore divided by
+// lossyRetransmitFactor for the next lossyVisits token visits. Each further retransmission restarts
+// that period, unless the token is being held. A ring without packet loss is unaffected.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -373,16 +373,16 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold forwards the token that this node is holding. If the stay argument is true,
-// the node may instead keep the token to send further messages.
+// releaseHold forwards the token that this node is holding. If the parameter is true, a node that
+// is the only sender may keep the token for further messages instead.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
 		return
 	}
 	if c.state == Operational && c.canSend() && wire.DecodeToken(c.stored, &c.token) == nil {
-		// The visit lasts until the token is forwarded, so messages submitted during
-		// the hold can be sent now.
+		// Send the messages that were submitted while the token was held. This node may send until
+		// it forwards the token.
 		if c.flow.sent == 0 {
 			c.stayEnd = c.now + min(maxTokenStay, c.cfg.Hold/2)
 		}

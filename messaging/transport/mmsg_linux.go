@@ -89,8 +89,9 @@ func (s *sender) try(fd uintptr) bool {
 	return !s.wait || s.errno != unix.EAGAIN
 }
 
-// send sends messages and returns how many were sent before the first failure. If the
-// socket is full, send blocks if the wait argument is true, and returns EAGAIN otherwise.
+// send sends messages and returns how many were sent before the first failure. The boolean
+// parameter is true if the call should block while the socket is full. Otherwise a full socket
+// causes the error EAGAIN.
 func (s *sender) send(ms []message, wait bool) (int, error) {
 	s.wait = wait
 	parts := 0

@@ -10,7 +10,7 @@ import (
 
 var _ Rewirer = (*UDP)(nil)
 
-// Stage opens the links that are not open yet.
+// Stage opens sockets for new links and starts receiving on them; see [Rewirer].
 func (u *UDP) Stage(links []LinkConfig) error {
 	stale := func(s *socket) bool { return !u.isInUse(s) && !slices.Contains(links, s.cfg) }
 	errs := []error{u.closeSockets(stale)}

@@ -5,8 +5,8 @@ package transport
 
 import "net/netip"
 
-// A Packet is a received packet. Group is true if it arrived by multicast. Data is
-// valid until Receive returns.
+// A Packet is a datagram that has been received. The Group field is true if the packet arrived by
+// multicast. The Data slice is valid only until Handler.Receive returns.
 type Packet struct {
 	Link  int
 	Group bool
@@ -55,7 +55,7 @@ type Rewirer interface {
 	Retire() error
 }
 
-// Stats count packets since the wire was opened.
+// Stats holds the packet counters of a [Wire], which start at zero when the Wire is opened.
 type Stats struct {
 	TxPackets, TxBytes, TxErrors uint64
 	RxPackets, RxBytes, RxErrors uint64

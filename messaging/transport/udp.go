@@ -35,7 +35,7 @@ const (
 	rejoinEvery = time.Second
 )
 
-// LinkConfig describes one link of this node.
+// LinkConfig holds the socket settings for one of this node's network links.
 type LinkConfig struct {
 	Link int
 	Bind netip.AddrPort
@@ -68,15 +68,15 @@ type socket struct {
 	out      []message
 	runs     []packetRun
 	runIndex map[netip.AddrPort]int
-	// lastRun is the index of the packet run to which the previous datagram was added.
+	// lastRun is the index of the packetRun that received the previous datagram.
 	lastRun int
 	segment bool // use segmentation offload
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while the socket's error queue is drained, and senders must wait
-	// for it. Reading one error makes the next queued error pending, and a pending error
-	// fails the next send to any destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders must wait until
+	// the queue is drained. Each time one error is read, the kernel marks the next queued error as
+	// pending. A pending error makes the next send fail, whatever its destination.
 	drainMu sync.Mutex
 }
 
@@ -177,8 +177,8 @@ func (u *UDP) Send(batch []Datagram) {
 
 // runFor returns the list of packets for a destination, and creates it if needed.
 func (s *socket) runFor(to netip.AddrPort) *packetRun {
-	// Packets for all nodes visit the same destinations in the same order. So start by
-	// trying the destination after the one used last.
+	// Packets for all nodes always list their destinations in the same order. The most likely match
+	// is therefore the destination that follows the previous match.
 	s.lastRun++
 	if s.lastRun >= len(s.runs) {
 		s.lastRun = 0
@@ -295,8 +295,8 @@ func (u *UDP) flush(s *socket) {
 		}
 		large := errors.Is(err, unix.EMSGSIZE)
 		tooBig = tooBig || large
-		// The error may be a pending ICMP error for an earlier packet, so retry this
-		// packet a limited number of times.
+		// The kernel may be reporting an ICMP error for an earlier packet instead of a problem with
+		// the current packet. Retry the current packet a limited number of times.
 		retries++
 		if retries > sendRetries || large && retries > 1 || !isPendingICMPError(err) {
 			u.failed.count(s.cfg.Link, rest[0].to, func(f *Failures) {
@@ -318,9 +318,9 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// The kernel also puts this error into the socket's error queue, where it uses
-		// receive buffer space. The kernel does not wake the reading goroutine, so wake it
-		// here to drain the queue.
+		// The kernel also adds this error to the socket's error queue, where the error takes up
+		// receive buffer space. Wake the reading goroutine to drain that queue, because the kernel
+		// does not wake it.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
 		s.segment = false // the packets were not too big, so the device lacks offload

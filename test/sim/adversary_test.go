@@ -202,10 +202,10 @@ func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost 
 	return packets
 }
 
-// sweepFrom tests the combinations of up to three lost packets in which packet i is the first
-// loss. Losing a packet changes the traffic that follows. The candidates for the next
-// loss therefore come from a run with only the earlier losses. Packets that are sent
-// after the ring is stable are never dropped, because their loss makes no difference.
+// sweepFrom tests every way of losing packet i and up to two later packets. Losing a packet changes
+// the traffic that follows. Each further loss is therefore chosen from the packets of a run that
+// had only the earlier losses. Packets that are sent after the ring is stable are never dropped,
+// because their loss makes no difference.
 func (s *lossSweep) sweepFrom(i int) {
 	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {

@@ -239,7 +239,7 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// denied is set if the device refused to vote before the ring finished
+	// The denied flag is set if the quorum device withheld its vote while a new ring was
 	// synchronizing.
 	denied                   bool
 	looking                  bool

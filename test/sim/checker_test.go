@@ -81,7 +81,7 @@ type checker struct {
 	checks         map[string]uint64           // how often each rule was checked
 }
 
-// sentMessage describes a submitted message.
+// sentMessage is the checker's record of a message that an application submitted.
 type sentMessage struct {
 	id   msgID
 	sync bool
@@ -143,8 +143,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sentMessage{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// deliveredIn looks up the ring in which the node delivered message m, and returns that ring's
-// number plus 1. It returns 0 if the node did not deliver the message.
+// deliveredIn returns 0 if the node did not deliver message m. Otherwise it returns 1 plus the
+// number of the ring in which the node delivered the message.
 func (h *history) deliveredIn(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
@@ -310,9 +310,9 @@ func (k *checker) finish() {
 	k.checkSelfDelivery()
 }
 
-// checkTransitionalMembers checks the members of a transitional configuration. They must
-// be exactly the nodes that moved from the given ring to the same next ring as the given
-// node.
+// checkTransitionalMembers checks the transitional configuration that a node installed when it left
+// a ring. The members must be exactly the nodes that made the same move, from the same old ring to
+// the same new ring.
 func (k *checker) checkTransitionalMembers(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.hasSuccessor(id, s) {

@@ -240,9 +240,9 @@ func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messagin
 	// ring when a client joins and leaves again.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Include the joins and leaves in the key, because the member list is not enough.
-		// When two nodes separate and merge again, both have the same member list, but
-		// each saw the other node leave and join.
+		// Include the joins and leaves in the map key, because the member list alone does not
+		// identify a view. When two nodes separate and merge again, both have the same member list.
+		// However, each node saw the other node leave and join.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

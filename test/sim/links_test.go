@@ -19,8 +19,7 @@ type linkLayout struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// If the late field is set, each node brings up its last link only some time after the
-	// node has started.
+	// If this flag is set, each node starts without its last link and brings that link up later.
 	late bool
 }
 
@@ -160,8 +159,8 @@ func (w *multiNetwork) clearLinkFaults() { clear(w.ways) }
 // sharedLinks returns the number of links that two nodes share.
 func (w *multiNetwork) sharedLinks(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
-// isLossFree reports whether a link has lost no packets in either direction for the
-// duration w.limit.
+// isLossFree reports whether a link has been free of packet loss in both directions for long enough
+// to count as good.
 func (w *multiNetwork) isLossFree(y direction) bool {
 	for _, d := range []direction{y, y.back()} {
 		if s := w.ways[d]; s != nil && (s.loss > 0 || w.c.w.Now()-s.since < w.limit) {

@@ -28,7 +28,7 @@ type mutant struct {
 type plan struct {
 	kind string // quorum options for all seeds, or "" for random ones
 	pkg  string // package whose tests must fail, or "" for this package
-	// If links is "1", every seed uses several links.
+	// This is the value of QUORATE_SIM_LINKS. The value "1" makes every seed use several links.
 	links string
 }
 

@@ -32,14 +32,14 @@ type options struct {
 	// static is set if quorum depends only on fixed vote counts. Any two quorate
 	// memberships in the run must then share a node.
 	static bool
-	// mayBreak is set if the documentation allows two quorate partitions. This applies to
-	// two_node, to master_wins, and to last_man_standing without wait_for_all. It also
-	// applies after an administrator lowers the expected votes.
+	// mayBreak is true if the documentation allows two quorate partitions in this run. That is the
+	// case with two_node, with master_wins, and with last_man_standing unless wait_for_all is set.
+	// It is also the case after an administrator has lowered the expected votes.
 	mayBreak bool
 }
 
-// maxDriftWithLease limits clock drift, in parts per million, in runs that use a quorum
-// lease. The lease's safety margin tolerates clock rates that differ by less than 1/64.
+// maxDriftWithLease is the maximum clock drift in runs that use a quorum lease, in parts per
+// million. Two clocks then differ by less than 1/64, which is the lease's safety margin.
 const maxDriftWithLease = 7000
 
 // optionKinds lists the quorum configurations that seeds choose from.
@@ -148,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// lowerExpectedVotes lowers the expected votes to n-1 for a cluster of n nodes, but only if n is
-// odd. That is safe, because a majority of n-1 is then also a majority of n. The expected
-// votes grow to n once all nodes are present.
+// lowerExpectedVotes configures one expected vote too few if the number of nodes is odd. That is
+// safe because the majority stays the same: for example, it is 3 for both 4 and 5 votes. The
+// expected votes grow to the number of nodes once all nodes are present.
 func (o *options) lowerExpectedVotes(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -189,8 +189,8 @@ func (o *options) configFor(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// tieBreakerOf returns the node that breaks a tie, given the members of the last
-// quorate ring.
+// tieBreakerOf returns the tie breaker node. The parameter lists the members of the last quorate
+// ring.
 func (o *options) tieBreakerOf(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

@@ -22,8 +22,8 @@ func (s *scenario) runPartitions(c *cluster) {
 		rounds = partitionRounds
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// Isolate all nodes briefly. The next rings then form only by merging, and no ring
-		// loses a member.
+		// Isolate all nodes briefly, so that the next rings form only by merging. A node must then
+		// wait for the leases of absent nodes even though its latest ring change lost no member.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i

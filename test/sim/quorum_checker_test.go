@@ -15,8 +15,8 @@ import (
 type quorumChecker struct {
 	c *cluster
 	o *options
-	// outcomes holds the vote counts of each ring. A count is added when the
-	// ring has synchronized, and after each later vote change.
+	// outcomes holds, for each ring, the successive results of counting the votes. One result is
+	// added when the ring has synchronized, and another after each change of votes.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
@@ -111,9 +111,10 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// checkTie checks a ring with exactly half of the nodes. It may be quorate only with the tie breaker
-// of the latest rule. It must be quorate if it also has that of an unfinished proposal, unless a
-// member has restarted or wait_for_all applies.
+// checkTie checks a ring that has exactly half of the nodes. The ring must be quorate if and only
+// if it contains the tie breaker node of the latest quorum rule, and also the tie breaker node of
+// any unfinished proposal. There are two exceptions. The ring must not be quorate if a member has
+// restarted, and it need not be quorate while wait_for_all applies.
 func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPayload) {
 	m, informed, waits := b.core.Info().Memory, true, false
 	for _, id := range b.members {
@@ -125,8 +126,9 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks that allow_downscale wants the expected votes lowered after members have
-// left a quorate ring cleanly, and only then.
+// checkDownscale checks allow_downscale after members have left a ring cleanly. The node must plan
+// to lower the expected votes only if the ring was quorate and the expected votes exceed the
+// configured value.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
@@ -140,8 +142,8 @@ func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, b
 	k.c.check.expect("allow_downscale", got == want, "node %d wants %d expected votes after %v left, has %d: want %d", b.n.id, got, clean, before.ExpectedVotes, want)
 }
 
-// checkRuleInEffect checks a node that has been in the same ring for a long time. If it is quorate,
-// the tie breaker and the expected votes must suit that ring.
+// checkRuleInEffect checks a quorate node that has been in the same ring for a long time. By then,
+// the tie breaker and the expected votes must have been updated for that ring's members.
 func (k *quorumChecker) checkRuleInEffect(b *voteState) {
 	r, m := b.core.Result(), b.core.Info().Memory
 	if !r.Quorate || k.votesChanged {

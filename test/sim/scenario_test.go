@@ -171,7 +171,7 @@ func (s *scenario) String() string {
 		s.faults.Late, s.faults.LateBy, s.evidence, s.cabling, strings.Join(on, " "))
 }
 
-// result is the outcome of a run.
+// result holds the violations and statistics of one simulation run.
 type result struct {
 	hash      uint64
 	steps     uint64
@@ -371,7 +371,8 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Do not skew the clock if disks can be lost: ring numbers then depend on it.
+		// Do not skew the wall clock in runs where disks can be lost. A node that has lost its disk
+		// derives its ring number from that clock.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -560,8 +561,9 @@ func (s *scenario) healAndCheck(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// settleTimeout returns how long the nodes may take to form one ring. It allows for the
-// longest backoff on a slow clock, and for retries, as some packets are still lost.
+// settleTimeout returns how long the nodes may take to form one ring after the faults end. It
+// includes the longest backoff, measured on a slow clock. It also includes several attempts to form
+// the ring, because some packets are still lost.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// lan is a quiet local network.
+// lan simulates a local network with short delays and no packet loss.
 var lan = sim.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 300 * time.Microsecond}
 
 // formRing starts n nodes with the default configuration, spread over the given period. It

@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// supportedVersions returns the protocol versions that the node currently supports. The
-// versions can change at each start of the node, which simulates an upgrade or a
-// downgrade. All releases support version 2.
+// supportedVersions returns the protocol versions that the node currently supports. The range can
+// change each time the node starts, to simulate an upgrade or a downgrade. Every range includes
+// version 2, so the nodes are always compatible.
 func (n *node) supportedVersions() protocol.Range {
 	at := int(n.id) + n.incarnation
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}

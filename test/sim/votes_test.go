@@ -143,8 +143,8 @@ func (b *voteState) onTransitionalConfig(a *totem.ConfChange) {
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// onRegularConfig handles a new regular (not transitional) ring configuration. It
-// determines when this node may send its sync message.
+// onRegularConfig is called when Totem installs a new ring. It determines when this node may send
+// its sync message.
 func (b *voteState) onRegularConfig(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
 	b.lost = false

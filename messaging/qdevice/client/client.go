@@ -97,8 +97,9 @@ func (c *Client) Observe(v engine.ArbiterView) {
 	}
 }
 
-// VoteExpired reports whether the server may have given this node's vote to another partition.
-// The result does not depend on the client's timers, which are late after a pause.
+// VoteExpired reports whether the server may have given this node's vote to another partition. It
+// reads the clock directly, because the client's timers fire late after the process has been
+// paused.
 func (c *Client) VoteExpired() bool { return int64(c.cfg.Clock.Now()) >= c.expiry.Load() }
 
 // Connection events that Run handles. Each carries its connection's generation.

@@ -17,7 +17,8 @@ const (
 	// MinMisses is the smallest value of Config.Misses that leaves enough time to elect a
 	// leader.
 	MinMisses = 4
-	// driftDivisor sets the margin for clock drift: a waiting time is extended by 1/64.
+	// driftDivisor sets the margin for clock drift. Waiting times are extended by 1/64 of their
+	// length.
 	driftDivisor = 64
 )
 
@@ -205,9 +206,9 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 // Deadline returns the time at which the caller must send the next [Ticked] event. The
 // result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// While a node waits to learn whether its new ring has the vote, it keeps the quorum
-	// of the old ring. That is safe only while the node reads the disk often enough to
-	// notice a new leader.
+	// A node keeps the quorum of its old ring until it learns whether the new ring has the disk's
+	// vote. Keeping quorum is safe only while the node reads the disk often enough to notice a new
+	// leader.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case c.cast, waits && c.leading:
@@ -226,7 +227,8 @@ func (c *Core) trustedUntil() time.Duration {
 	return c.leader.trusted + c.cfg.leaseDuration()
 }
 
-// expire withdraws the vote once the leader can no longer be trusted.
+// expire ends this node's leadership if its lease has run out. It also withdraws this node's vote
+// once the leader can no longer be trusted.
 func (c *Core) expire() {
 	if c.leading && c.now >= c.until {
 		c.leading = false
@@ -313,8 +315,8 @@ func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// After a long gap between reads, this node may have missed a value. The current value
-	// could then be an old write that reached the disk late.
+	// After a long gap between reads, this node may have missed a change of the block. Do not treat
+	// the current content as fresh, because it could be an old write that reached the disk late.
 	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.maxIOTime() {
 		s.changed = false
 	}
@@ -432,9 +434,9 @@ func (c *Core) onWriteDone(ev *Wrote) {
 	}
 	switch {
 	case ev.Write.claim && c.claimed != 0:
-		// A claim must be written soon after the read that found the leader block free.
-		// The other nodes assume that the read and the write together take at most
-		// Config.maxIOTime.
+		// To claim the leadership, a node reads the leader block, finds it free and writes to it.
+		// The other nodes assume that these steps together take at most Config.maxIOTime. Abandon a
+		// claim that took longer.
 		if c.now-c.lastRead > c.cfg.maxIOTime() {
 			c.claimed = 0
 			return
@@ -474,7 +476,7 @@ func (c *Core) decideVote() {
 	case c.cast:
 		c.vote(false)
 	}
-	// Otherwise, wait until the leader has written its current ring.
+	// If no case applies, the leader has not written its current ring to the disk yet. Wait for it.
 }
 
 func (c *Core) reportFailure(text string, err error) {

@@ -82,8 +82,8 @@ type simulation struct {
 	late  []pendingWrite
 }
 
-// A pendingWrite is a write that reaches the disk at a given time, even if its writer has
-// stopped waiting.
+// A pendingWrite is a disk write in flight. It reaches the disk at its scheduled time, even if the
+// writer has stopped waiting for it.
 type pendingWrite struct {
 	at time.Duration
 	w  *Write

@@ -13,22 +13,21 @@
 // its own clock, and the clocks need only run at similar rates. Let T be Interval ×
 // Misses, and let D be T/4.
 //
-//   - The leader rewrites the leader block every interval. Its lease lasts for T from
-//     the start of its last successful write. A write that takes longer than D counts
-//     as failed, even if it reaches the disk. An expired lease cannot be renewed and
-//     must be claimed again.
-//   - A node that has seen the block unchanged for T + D, plus a margin for clock
-//     drift, may write its own claim, provided that the read and the write together
-//     take at most D. It then waits for 2D, and becomes the leader if the block still
-//     holds its claim.
-//   - Any other node trusts the leader for T from the start of the read before the one
-//     that showed a new value, provided that the two reads are less than 2D apart. A
-//     new value could be a delayed write from a former leader. In that case, the newer
-//     leader's claim was on the disk for 2D, so the node has seen its higher term.
+//   - The leader rewrites the leader block every interval. Its lease lasts for T from the start of
+//     its last successful write. A write that takes longer than D counts as failed, even if it
+//     reaches the disk. An expired lease cannot be renewed and must be claimed again.
+//   - A node may claim the leadership once it has seen the leader block unchanged for T + D, plus a
+//     margin for clock drift. Its last read and the write of its claim together must take at most
+//     D. The node then waits for 2D, and becomes the leader if the block still holds its claim.
+//   - Every other node compares consecutive reads of the leader block. If the block has changed,
+//     the node trusts the leader for T from the start of the earlier read. The two reads must be
+//     less than 2D apart, because the change could be a delayed write from a former leader. The
+//     newer leader's claim was on the disk for 2D before that write, so the node has seen the claim
+//     and its higher term.
 //
-// All trust in a leader therefore ends before the next leader takes over. A torn write
-// fails its checksum and counts as a value that no node wrote. A disk that hangs or
-// fails gives no vote, and a node other than the leader learns that within 2D.
+// All nodes therefore stop trusting a leader before the next leader takes over. A partly written
+// (torn) block fails its checksum and is attributed to no node. A disk that hangs or fails gives no
+// vote. Every node other than the leader notices such a failure within 2D.
 //
 // A leader steps down if its heuristics fail or if the disk shows a larger partition
 // than its own. The leader also lists the nodes that have stopped writing their slots.

@@ -79,8 +79,8 @@ type record struct {
 	Evicted bitmap // leader block only
 }
 
-// content returns the first part of a record's block. On disk, that part is
-// followed by zeros and a checksum.
+// content encodes a record with its header. The result is the start of a disk block, whose
+// remainder consists of zeros and a checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer
 	b.WriteString(magic)
@@ -135,9 +135,9 @@ func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error)
 	return r, true, nil
 }
 
-// A fingerprint is a fingerprint of a block. It combines the checksum stored in the block with a
-// CRC of all the block's bytes. The CRC makes a partly written block differ from an intact
-// one.
+// A fingerprint identifies the content of a disk block. It combines the checksum stored in the
+// block with a CRC of all the block's bytes. The CRC distinguishes a partly written block from an
+// intact block.
 type fingerprint struct {
 	sum [sumSize]byte
 	crc uint32
@@ -149,9 +149,9 @@ func fingerprintOf(block []byte) fingerprint {
 	return fingerprint{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
 }
 
-// CheckHeader examines the first block to check that this cluster may use the disk. If the
-// disk is unused, it returns blank = true, and the caller must first write the block from
-// [Header].
+// CheckHeader checks the disk's first block and returns an error if this cluster may not use the
+// disk. The boolean result is true if the disk is unused. The caller must then initialize the disk
+// with the block that [Header] returns.
 func CheckHeader(b []byte, cluster string) (blank bool, err error) {
 	_, ok, err := decode(b, kindHeader, cluster)
 	if errors.Is(err, ErrTorn) {

@@ -97,7 +97,7 @@ func splitWords(line string) (out []string, err error) {
 	return out, nil
 }
 
-// A Runner runs checks.
+// A Runner runs a node's heuristics, which are health checks.
 type Runner struct {
 	Checks []Check
 	Log    *slog.Logger

@@ -113,7 +113,8 @@ func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 }
 
 func TestUnreachableAddressFailsEchoRequest(t *testing.T) {
-	// The thread is never unlocked, so it ends with the test, and its namespace with it.
+	// Never unlock the thread. Go then destroys the thread when the test ends, which also removes
+	// the thread's network namespace.
 	runtime.LockOSThread()
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
 		t.Skipf("cannot create a network namespace: %v", err)

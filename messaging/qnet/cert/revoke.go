@@ -78,8 +78,8 @@ func checkRevoked(dir string, c *x509.Certificate) error {
 // expiryWarning is how long before a certificate expires the warnings start.
 const expiryWarning = 90 * 24 * time.Hour
 
-// Expires returns the name and expiry date of a certificate in cfg that expires soon,
-// or "" if there is none.
+// Expires looks in a TLS configuration for a certificate that expires soon. It returns that
+// certificate's name and expiry date, or "" if no certificate expires soon.
 func Expires(cfg *tls.Config, now time.Time) string {
 	for _, pair := range cfg.Certificates {
 		c, err := x509.ParseCertificate(pair.Certificate[0])

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LoadServer returns the TLS configuration of a server. If the required flag is set,
-// every client must present a certificate. The caller must check which cluster the
+// LoadServer returns the TLS configuration of an arbitration server. If the second argument is
+// true, every client must present a certificate. The caller must check which cluster a client's
 // certificate belongs to; see [Names].
 func LoadServer(dir string, required bool) (*tls.Config, error) {
 	pair, root, err := load(dir, serverCert, serverKey)

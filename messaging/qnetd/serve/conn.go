@@ -21,7 +21,7 @@ const maxAnswer = 16 << 20
 
 func readAll(r io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(r, maxAnswer)) }
 
-// A conn is one client's connection.
+// A conn holds a client's socket and the queue of messages to that client.
 type conn struct {
 	s          *Server
 	id         qnetd.Client

@@ -158,8 +158,8 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-// len decodes the length of a list whose entries take at least one byte each. The result
-// null is true for a nil list.
+// len decodes the length of a list. The boolean result is true for a nil list. Each entry takes at
+// least one byte, so len rejects a length that exceeds the remaining input.
 func (r *reader) len() (n int, null bool) {
 	v := r.uvarint()
 	if v == 0 {
@@ -217,7 +217,8 @@ func (r *reader) readValue(v reflect.Value) {
 	case reflect.Struct:
 		for _, i := range fields(v.Type()) {
 			f := v.Field(i)
-			// NewAt makes unexported fields settable.
+			// Access the field through reflect.NewAt, so that it can be set even if it is
+			// unexported.
 			r.readValue(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
 		}
 	case reflect.Pointer:

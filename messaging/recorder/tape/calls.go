@@ -65,8 +65,8 @@ var methods = [...]method{
 	{"reload.Follow", (*reload.Core).Follow},
 }
 
-// ringEvent is the special method index that marks a record as an event for the Totem
-// state machine.
+// ringEvent marks a record as an event for the Totem state machine. In all other records, the same
+// position holds the index of the method that was called.
 const ringEvent = 0
 
 var methodIndex = func() map[string]byte {

@@ -6,12 +6,13 @@
 //
 // # Recording
 //
-// A [Tape] holds the cores. The engine drives the ring through [Tape.Step], and the other
-// cores through the wrappers [Votes], [Lease], [Links] and [Reload]. They record every
-// call that changes state, with its time and a checksum of its result. The group core's
-// only input is what the ring delivers, so that is not recorded again; a replay forwards
-// it as the engine did. The group core's output is included in the checksum of the next
-// ring event.
+// A [Tape] holds the cores. The engine drives the ring core through [Tape.Step], and the other
+// cores through the wrappers [Votes], [Lease], [Links] and [Reload]. The tape records every call
+// that changes state, with its time and a checksum of its result.
+//
+// The process group core is an exception. Its only input is the output of the ring core, so that
+// input is not recorded. A replay forwards the ring core's output to it, as the engine did. The
+// group core's output is included in the checksum of the next ring event.
 //
 // # Replay
 //

@@ -61,8 +61,8 @@ type Report struct {
 	Cores Cores
 }
 
-// A Played value describes one replayed event, its output, and the state of all state
-// machines after the event. It is valid until the next event.
+// A Played value describes one replayed event: the event itself, its output, and the resulting
+// state of all state machines. The value is valid until the next event is replayed.
 type Played struct {
 	At time.Duration
 	// Event is the input to the Totem state machine, or nil if the record is a call to
@@ -110,9 +110,9 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	return rep, nil
 }
 
-// play replays one event. The heard argument is the checksum of the process group output
-// since the last ring event. A panic in a state machine is returned as an error, because
-// the state comes from a file and may be invalid.
+// play replays one event. The last parameter is the checksum of the process group output since the
+// last ring event. If a state machine panics, play returns an error, because the state comes from a
+// file and may be invalid.
 func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err error) {
 	defer func() {
 		if x := recover(); x != nil {

@@ -28,8 +28,8 @@ type Cores struct {
 	Reload *reload.Core
 }
 
-// appendState appends the state of all state machines to b. The groups argument is the
-// already serialized state of the process groups.
+// appendState appends the state of all state machines to b. The caller must already have serialized
+// the state of the process groups, and passes it as the second argument.
 func (c *Cores) appendState(b, groups []byte) []byte {
 	at := len(b)
 	b = c.Ring.AppendState(append(b, 0, 0, 0, 0))
@@ -64,9 +64,9 @@ type Tape struct {
 	now      func() time.Duration
 	cores    Cores
 	groupSum uint32 // checksum of the group core's output since the last ring event
-	// groups caches the serialized state of the process groups, and is nil after that
-	// state has changed. The cache matters because there may be thousands of groups, and a
-	// busy node starts new segments often.
+	// This field caches the serialized state of the process groups. It is set to nil whenever that
+	// state changes. The cache matters because there may be thousands of groups, and a busy node
+	// starts new recording segments often.
 	groups []byte
 }
 
@@ -96,8 +96,8 @@ func (t *Tape) appendState(b []byte) []byte {
 	return t.cores.appendState(b, t.groups)
 }
 
-// Step passes an event to the ring and records it, even if the ring panics. The
-// returned slice is valid until the next step.
+// Step passes an event to the Totem state machine and records the event, even if the state machine
+// panics. The returned slice is valid until the next step.
 func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) {
 	if t.rec == nil {
 		return t.cores.Ring.Step(now, ev)
@@ -127,8 +127,9 @@ func (t *Tape) Groups(c *cpg.Core) *Groups {
 	return &Groups{c, t}
 }
 
-// Deliver calls [cpg.Core.Deliver]. A client's multicast does not change the core's
-// state, unless it arrives during a synchronization.
+// Deliver calls [cpg.Core.Deliver] and invalidates the cached snapshot of the groups. It keeps the
+// snapshot for a client's multicast outside a synchronization, because such a message changes no
+// state.
 func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil
@@ -142,7 +143,7 @@ func (g *Groups) Transitional(members []messaging.NodeID) {
 	g.Core.Transitional(members)
 }
 
-// Regular calls [cpg.Core.Regular] without opaque data.
+// Regular calls [cpg.Core.Regular] and passes no extra data for the sync message.
 func (g *Groups) Regular(ring messaging.RingID, members []messaging.NodeID) []cpg.Action {
 	g.t.groups = nil
 	return g.addToChecksum(g.Core.Regular(ring, members, nil))

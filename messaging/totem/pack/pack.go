@@ -19,8 +19,8 @@ const (
 	wordSize = 4
 	cutSize  = wordSize + 8 // word, total, offset
 
-	// CutExtra is the number of bytes that a payload may need beyond [Queue.Bytes], for
-	// the header of a fragment.
+	// CutExtra is how many bytes longer a chunk's header is if the chunk is a fragment. A payload
+	// may therefore need this much more space than [Queue.Bytes] reports.
 	CutExtra = cutSize - wordSize
 
 	// MinCapacity is the smallest payload capacity that can carry any message data.
@@ -75,18 +75,18 @@ func (q *Queue) Len() int { return len(q.msgs) - q.head }
 // Bytes returns the approximate payload size of the queued messages.
 func (q *Queue) Bytes() int { return q.bytes }
 
-// Restart makes a partly packed message start from its beginning again.
+// Restart rewinds a partly packed message, so that the whole message is packed again.
 func (q *Queue) Restart() {
 	q.bytes += q.offset
 	q.offset = 0
 }
 
-// Contents returns the queued messages, and the number of bytes of the first message that
-// are already packed. The slice aliases the queue's storage.
+// Contents returns the queued messages. The offset result says how many bytes have already been
+// packed from the first message. The returned slice aliases the queue's storage.
 func (q *Queue) Contents() (msgs []Item, offset int) { return q.msgs[q.head:], q.offset }
 
-// Refill restores the queue from the results of Contents. It returns false if they are
-// inconsistent.
+// Refill restores the queue from the values that [Queue.Contents] returned. It returns false if the
+// offset does not fit the first message.
 func (q *Queue) Refill(msgs []Item, offset int) bool {
 	*q = Queue{}
 	if offset < 0 || offset > 0 && (len(msgs) == 0 || offset >= len(msgs[0].Body)) {
@@ -103,9 +103,9 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit moves all messages from another queue to the front of q. If q has a partly packed
-// message, that message stays first. The other queue must not have a partly packed
-// message.
+// Admit moves all messages from another queue to the front of q. If q has started to pack a
+// message, the moved messages go directly after that message. The source queue must not contain a
+// partly packed message.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {
@@ -141,8 +141,8 @@ func (q *Queue) packWhole(b, msg []byte) []byte {
 	return b
 }
 
-// Next appends a payload that fits the given capacity to b, and removes the packed data
-// from the queue. It appends nothing if the queue is empty.
+// Next packs queued messages into one payload of at most capacity bytes, and appends the payload to
+// b. It removes the packed data from the queue. If the queue is empty, Next appends nothing.
 func (q *Queue) Next(b []byte, capacity int) []byte {
 	room := capacity
 	for q.head < len(q.msgs) {
@@ -185,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message. Its argument says how many of the message's bytes are
-// still counted in q.bytes.
+// pop removes the first message from the queue. The parameter is how many of that message's bytes
+// are still included in the queue's byte count.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++
@@ -232,7 +232,8 @@ func (a *Assembly) Refill(buf []byte, total int, open bool) {
 	a.total, a.open = total, open
 }
 
-// bytes returns the buffer without copying it, or nil if it is empty.
+// bytes returns the data that has been reassembled so far, without copying it. The result is nil if
+// there is no data.
 func (a *Assembly) bytes() []byte {
 	s := a.buf.String()
 	return unsafe.Slice(unsafe.StringData(s), len(s)) //nolint:gosec // the string is not handed out
@@ -247,10 +248,10 @@ type Reader struct {
 // NewReader returns a Reader for payload that rejects messages larger than limit.
 func NewReader(payload []byte, limit int) Reader { return Reader{rest: payload, max: limit} }
 
-// Next returns the next complete message in the payload, and uses the given Assembly to
-// reassemble fragments. The message either aliases the payload or is a new slice that the
-// caller owns. The result ok is false at the end of the payload. After an error, the rest
-// of the payload must be discarded.
+// Next returns the next complete message in the payload. The boolean result is false at the end of
+// the payload. Fragments are collected in the sender's Assembly, which the caller provides. The
+// message either aliases the payload or is a new slice that the caller owns. After an error, the
+// caller must discard the rest of the payload.
 func (r *Reader) Next(a *Assembly) (msg []byte, ok bool, err error) {
 	for len(r.rest) > 0 {
 		if len(r.rest) < wordSize {

@@ -89,11 +89,10 @@ func DecodeJoin(b []byte) (Join, error) {
 	return j, nil
 }
 
-// MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence
-// numbers, so that incrementing them never overflows. A genuine ring number starts at no
-// more than the Unix time × 256 and never approaches the limit. A higher number is
-// therefore corrupt. It must be rejected, because other nodes would adopt it and keep it
-// across restarts.
+// MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence numbers.
+// The limits ensure that incrementing these numbers never overflows. A genuine ring number starts
+// at no more than the Unix time × 256, so a number above MaxRingSeq must be corrupt. The decoders
+// reject such a number, because other nodes would adopt it and keep it across restarts.
 const (
 	MaxRingSeq = 1 << 48
 	MaxSeq     = math.MaxUint64 >> 1

@@ -5,7 +5,8 @@ package wire
 
 import "github.com/quorate/quorate/messaging"
 
-// A Token is the token of the ordering protocol.
+// A Token is the packet that circulates around the ring. Only the node that has the token may send
+// messages.
 type Token struct {
 	Ring     messaging.RingID
 	TokenSeq uint64           // grows by one at each hop
@@ -83,8 +84,8 @@ type Mcast struct {
 	Ring   messaging.RingID
 	Seq    uint64
 	Origin messaging.NodeID
-	// Recovery indicates that Payload is a complete Mcast packet from the origin's old
-	// ring.
+	// Recovery is true if this packet retransmits a message from the origin's old ring. The Payload
+	// field then holds the complete original Mcast packet.
 	Recovery bool
 	Payload  []byte
 }

@@ -57,7 +57,7 @@ var (
 	ErrValue   = errors.New("wire: field out of range")
 )
 
-// Type is the type of a packet.
+// Type distinguishes the packets of the ring protocol, such as tokens and JOIN packets.
 type Type uint8
 
 // The packet types.

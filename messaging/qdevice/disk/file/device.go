@@ -27,10 +27,11 @@ const pollLimit = 5 * time.Second
 type Config struct {
 	Core disk.Config
 	Path string
-	// Open opens the disk. If it is nil, Path is opened.
+	// Open is an optional function that opens the disk. By default, the device opens the file named
+	// by the Path field.
 	Open func() (Store, error)
-	// Timeout is the time after which the engine discards the device's vote. The device
-	// renews the vote twice in that time.
+	// Timeout is how long the engine keeps the device's vote without a renewal. The device renews
+	// the vote every Timeout/2.
 	Timeout time.Duration
 	// Checks lists the heuristics. They run at the interval CheckEvery, with the timeout
 	// CheckLimit. If the list is empty, the heuristics count as passed.
