@@ -72,12 +72,15 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	switch {
 	case n == nil:
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
-		n.Online = n.Online || !n.AwaitsConnection()
+		n.Online = n.Online || !n.AwaitsConnection() || s.mayHideResources(n)
 		if !n.Seen && (n.Online || !n.HistoryLost(s.c)) {
 			n.Unclean = false
 		}
 	default:
 		n.Shutdown = true
+		if s.c.Options.FencingEnabled && s.mayHideResources(n) {
+			s.fenceNode(n, "resources are in unknown state and the connection cannot be started", false)
+		}
 	}
 }
 

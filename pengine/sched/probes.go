@@ -68,32 +68,43 @@ func probeAll(list []*rsc, n *node) bool {
 
 func (p primitive) createProbe(n *node) bool {
 	r, s := p.rsc, p.s
-	if n.Remote &&
-		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil) {
+	if r.isExcludedFromRemote(n) {
 		return false
 	}
 	if len(r.children) > 0 {
 		return probeAll(r.children, n)
 	}
+	if r.Probed.Has(n) || !r.isDiscoverable(n) {
+		return false
+	}
 	top := r.top()
-	switch {
-	case !s.c.Options.StartupProbes,
-		r.launcher != nil && !r.Is(status.IsConnection),
-		r.Is(status.Removed),
-		r.Probed.Has(n):
-		return false
-	}
-	a := r.allowed.get(n)
-	exclusive := r.Is(status.ExclusiveProbes) || top.Is(status.ExclusiveProbes)
-	if exclusive && (a == nil || a.probe != status.ProbeExclusive) || a != nil && a.probe == status.ProbeNever ||
-		a == nil && n.BaseProbe == status.ProbeNever {
-		return false
-	}
 	if n.IsGuest() && !s.canProbeAtOnce(n) && !r.checkGuestProbe(n, top) {
 		return false
 	}
 	r.scheduleProbe(n, top)
 	return true
+}
+
+// isExcludedFromRemote reports whether n is a remote or guest node that cannot run this kind of resource.
+func (r *rsc) isExcludedFromRemote(n *node) bool {
+	return n.Remote &&
+		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil)
+}
+
+// isDiscoverable reports whether the configuration lets a primitive be probed on a node.
+func (r *rsc) isDiscoverable(n *node) bool {
+	if !r.s.c.Options.StartupProbes || r.launcher != nil && !r.Is(status.IsConnection) || r.Is(status.Removed) {
+		return false
+	}
+	exclusive := r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
+	switch a := r.allowed.get(n); {
+	case a == nil:
+		return !exclusive && n.BaseProbe != status.ProbeNever
+	case exclusive:
+		return a.probe == status.ProbeExclusive
+	default:
+		return a.probe != status.ProbeNever
+	}
 }
 
 // checkGuestProbe reports whether the resource can be probed on a guest node. If it cannot,

@@ -3,7 +3,11 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 // This file makes other actions wait for the probes on remote and guest nodes. Pacemaker instead
 // delays such a probe until the node's connection has moved or restarted. In the meantime,
@@ -27,6 +31,35 @@ func (s *scheduler) canProbeAtOnce(n *node) bool {
 	}
 	holder := conn.ActiveOn[0]
 	return holder.Online && !holder.Unclean && !holder.Pending && s.c.IsRunByQuorate()
+}
+
+// mayHideResources reports whether a remote node that lost its connection may run resources that its
+// history does not show, for example because a refresh had just erased them. Such a node is treated like
+// one with active resources: it is probed once it is connected again, or fenced if it cannot be connected.
+// Without fencing, the node counts as down as soon as its connection has failed.
+func (s *scheduler) mayHideResources(n *node) bool {
+	if !n.RemoteInUse || n.Online || n.Unclean {
+		return false
+	}
+	if !s.c.Options.FencingEnabled && n.Connection.Any(status.Failed|status.ConnectFailed) {
+		return false
+	}
+	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
+}
+
+// mayBeActiveOn reports whether the history of a remote node leaves open that a part of r runs there.
+func (r *rsc) mayBeActiveOn(n *node) bool {
+	switch {
+	case r.isExcludedFromRemote(n):
+		return false
+	case r.bundle != nil:
+		return slices.ContainsFunc(r.bundle.replicas, func(rep *replica) bool {
+			return rep.container.mayBeActiveOn(n) || rep.ip != nil && rep.ip.mayBeActiveOn(n)
+		})
+	case r.Variant != status.Primitive:
+		return slices.ContainsFunc(r.children, func(k *rsc) bool { return k.mayBeActiveOn(n) })
+	}
+	return r.isDiscoverable(n) && !r.s.c.IsRecordedStopped(r.Resource, n)
 }
 
 // probeBeforeDisconnecting makes the stop or migration of a connection wait for the probes that

@@ -42,6 +42,9 @@ type Node struct {
 	// RemoteTracked is set if this remote node's node_state has an "absent" attribute. Quorate's
 	// controller maintains that attribute, but Pacemaker never writes it.
 	RemoteTracked bool
+	// RemoteInUse is set if this remote node was connected, and has been neither disconnected nor
+	// fenced since. It stays set if the node that held the connection is lost.
+	RemoteInUse bool
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool

@@ -103,6 +103,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
+		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && value.True(document.Get(e, "in_ccm"))
 		return
 	}
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
