@@ -216,7 +216,9 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	r.Role = RoleStarted
 	t := c.FindNode(target)
-	if !targetNewer && h.isUnreadRemote(t) {
+	// If the source has acted since, the migration has ended. A target that has lost its history
+	// is then probed like any other node.
+	if !targetNewer && h.isUnreadRemote(t) && (!sourceNewer || !h.isUnknownOn(target)) {
 		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{r, t})
 	}
 	activeOnTarget := !targetNewer && t != nil && t.Online
