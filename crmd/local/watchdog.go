@@ -157,7 +157,8 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 // watchdog, such a node could never be fenced.
 func (l *Node) mustAwaitOffer() bool {
 	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+maxElectionWait
-	return l.watchdog.inherited && l.Quorum.Quorate && !electionStalls
+	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
+	return l.watchdog.inherited && mayBeQuorate && !electionStalls
 }
 
 // ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
