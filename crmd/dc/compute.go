@@ -102,7 +102,7 @@ func (t *transitions) blockedBy() string {
 		return "a node that is cut off may be stopping its resources"
 	case t.startupWaitLeft() > 0:
 		return "nodes are still starting"
-	case t.Quorum.Ring.Seq < t.Ring.Seq && t.Now.Mono < t.RingSince+quorumTimeout:
+	case isQuorumBehind(t.Cluster):
 		return "the quorum view is behind the membership"
 	}
 	return ""

@@ -23,7 +23,20 @@ import (
 func newFencer(c *view.Cluster) *fencer {
 	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), postponed: map[string]string{}}
 	f.coordinator.Observe = f.describeTarget
+	f.coordinator.Standing = f.standing
 	return f
+}
+
+func (f *fencer) standing() fencing.Standing {
+	switch {
+	case f.Options.Text("no-quorum-policy") == "ignore":
+		return fencing.Entitled
+	case isQuorumBehind(f.Cluster):
+		return fencing.Undecided
+	case f.Quorum.Quorate:
+		return fencing.Entitled
+	}
+	return fencing.Minority
 }
 
 // adoptFencing takes over the previous DC's unfinished work: operations in progress, and fenced nodes

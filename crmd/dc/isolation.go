@@ -86,3 +86,8 @@ func graceLeft(v *view.Cluster) time.Duration {
 	}
 	return left
 }
+
+// isQuorumBehind reports whether the quorum view is older than the membership and is still expected to catch up.
+func isQuorumBehind(c *view.Cluster) bool {
+	return c.Quorum.Ring.Seq < c.Ring.Seq && c.Now.Mono < c.RingSince+quorumTimeout
+}

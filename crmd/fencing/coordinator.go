@@ -80,6 +80,8 @@ type Output struct {
 type Coordinator struct {
 	// Observe, if set, returns what is currently known about a target.
 	Observe func(target string) Target
+	// Standing, if set, returns whether this partition may act for the whole cluster.
+	Standing func() Standing
 
 	log   *Log
 	ops   map[string]*op
@@ -237,7 +239,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			o.skipStep()
 		case !ok:
 			o.skipStep()
-		case c.log.mayBeUndone(m.now, st, o.req.Target):
+		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided:
 			o.waits, o.recheckAt = true, m.now+recheckInterval
 			return
 		case c.isDeviceBusy(st.device):

@@ -275,6 +275,12 @@ func (l *Log) resultOf(id string) (Event, bool) {
 	return Event{}, false
 }
 
+// HasResult reports whether an operation is known to have succeeded or failed.
+func (l *Log) HasResult(op string) bool {
+	_, ended := l.resultOf(op)
+	return ended
+}
+
 // pendingOps returns the pending operations, oldest first.
 func (l *Log) pendingOps() []Event {
 	var list []Event

@@ -150,6 +150,8 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.at > 0:
 		return "" // A level whose first step has run is never canceled halfway.
+	case c.standingFor(m, o) == Minority:
+		return orphanedWhy
 	}
 	t := c.target(m, o.req.Target)
 	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.whyUnneeded(t) == "" }) {

@@ -13,7 +13,7 @@ import (
 // therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents
 // that may still be running an "on". Those agents cannot be killed, because they usually run on the lost node.
 
-// recheckInterval is how often an operation that waits for an "on" action checks that it is still needed.
+// recheckInterval is how often an operation that waits for an "on" action or for a quorum view is checked again.
 const recheckInterval = time.Second
 
 // A switchOn is a run of the action "on" whose agent has not answered. It outlasts its operation and the loss of its

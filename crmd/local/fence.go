@@ -101,6 +101,10 @@ func (l *Node) runDelayed() {
 func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	n := l.Peers.ByName(run.Target)
 	switch {
+	case l.Fences.HasResult(run.Op):
+		// The DC lost this node during the delay. No DC would accept the device's answer, so the
+		// target would be fenced a second time.
+		return "the operation has ended"
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
 	case n == nil:

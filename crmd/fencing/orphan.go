@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"strings"
+)
+
+// When a ring splits, each partition has a copy of the operations in progress. The partition of the requester
+// continues an operation, and so does a partition with quorum. Any other partition must not run a device for
+// it, because the target may have been fenced already and be back in service.
+
+// A Standing says whether a partition may act for the whole cluster.
+type Standing int
+
+// The standings.
+const (
+	// Entitled means that the partition has quorum, or is configured to ignore quorum.
+	Entitled Standing = iota
+	// Undecided means that the quorum view has not caught up with the membership yet.
+	Undecided
+	// Minority means that the partition has no quorum.
+	Minority
+)
+
+const orphanedWhy = "this partition has no quorum, and the node that made the request has left it"
+
+// standingFor returns whether this partition may begin the operation's current level.
+func (c *Coordinator) standingFor(m callContext, o *op) Standing {
+	isHere := func(req Request) bool {
+		return slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Origin) })
+	}
+	if c.Standing == nil || o.levels[0].at > 0 || isHere(o.req) || slices.ContainsFunc(o.joined, isHere) {
+		return Entitled
+	}
+	return c.Standing()
+}
