@@ -38,6 +38,10 @@ type fencingStatus struct {
 	// machine since it booted.
 	needsTicket bool
 	resets      int // how often a device has really fenced the machine
+	// lacksWatchdog is set when the machine starts a release without a watchdog. It is cleared when
+	// the machine is a healthy member with the current release. Until then, the partition
+	// with quorum cannot know that the machine has been upgraded.
+	lacksWatchdog bool
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
@@ -247,6 +251,12 @@ func (w *world) updateFencingStatus() {
 		st := &m.fencingStatus
 		if m.isHealthy() || m.on && !m.enabled {
 			st.lostServices = nil
+		}
+		if m.remote == nil && m.inGroup() {
+			st.knownDownBy = nil // A node that withdrew returns without entering the ring again.
+		}
+		if m.isHealthy() && !m.oldRelease {
+			st.lacksWatchdog = false
 		}
 		switch {
 		case !m.isHealthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:

@@ -141,7 +141,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
-		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil || detached):
+		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached):
 			w.recovery.settled = false
 			return true
 		}

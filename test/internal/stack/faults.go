@@ -136,6 +136,7 @@ func (w *world) restartLater(m *machine, after time.Duration, l Line) {
 		}
 		if !m.enabled && m.remote == nil {
 			m.oldRelease = l.text("release", "") == "first"
+			m.fencingStatus.lacksWatchdog = m.fencingStatus.lacksWatchdog || m.oldRelease
 		}
 		m.restorePower()
 	})

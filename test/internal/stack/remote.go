@@ -52,10 +52,10 @@ func (r *remoteSide) wentDown() {
 }
 
 // shutDown asks the cluster node that holds the connection to drain the remote machine. If
-// no node holds it, the remote daemon just stops.
+// no node holds it, the remote daemon just stops. If the daemon is dead, nothing is left to wait for.
 func (r *remoteSide) shutDown() {
 	r.m.stopping = true
-	if r.holder == nil {
+	if r.holder == nil || !r.m.procs[executorDaemon].alive() {
 		r.m.stopDaemons()
 	}
 }
