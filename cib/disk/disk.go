@@ -254,6 +254,10 @@ func (s *Store) AddMarked(versions ...Marked) error {
 			logged = logged.diffFrom(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)
+		if !isReadable(records[n:]) {
+			s.consistent = false // the log does not lead to the new document
+			return s.save(newest)
+		}
 		if len(records) > n {
 			base, mark = "", v.Mark
 		}
@@ -375,6 +379,7 @@ func Decode(data []byte) (*etree.Element, error) {
 			return nil, fmt.Errorf("%w: the digest does not match, so the file was edited by hand or corrupted on disk",
 				ErrDamaged)
 		}
+		data = withoutTrailer(data)
 	}
 	root, err := document.Parse(data)
 	if err != nil {

@@ -55,6 +55,17 @@ func parseMark(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
+// withoutTrailer removes the comments with the mark and the digest, so that they do not count toward the
+// size limit of the document.
+func withoutTrailer(data []byte) []byte {
+	data = data[:bytes.LastIndex(data, []byte(digestBegin))]
+	line := bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n') + 1
+	if last := data[line:]; bytes.HasPrefix(last, []byte(markBegin)) && bytes.HasSuffix(last, []byte(commentEnd)) {
+		return data[:line]
+	}
+	return data
+}
+
 // diffFrom returns the part of m that must be logged. It clears Base if the
 // previous mark had the same Base.
 func (m Mark) diffFrom(before Mark) Mark {

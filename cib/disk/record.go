@@ -92,6 +92,18 @@ func recordLimits() document.Limits {
 	return lim
 }
 
+// isReadable reports whether a record is within the parser's limits. A patchset can exceed them even if both
+// documents do not, because each change has a path with the IDs of all ancestors. A record that is shorter
+// than the limit for one value is within all limits.
+func isReadable(record []byte) bool {
+	if len(record) <= recordLimits().Value {
+		return true
+	}
+	body, _, _ := cutRecord(record)
+	_, err := decodeRecord(body)
+	return err == nil
+}
+
 func decodeRecord(body []byte) (Change, error) {
 	e, err := document.ParseString(string(body), recordLimits())
 	if err != nil {

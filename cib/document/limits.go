@@ -67,17 +67,20 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After returns the weight of a tree that has changed. The receiver is the tree's previous
-// weight, so only the changed elements need to be examined.
+// After returns the weight of a tree that has changed, and an error if the tree exceeds the limits or
+// fails [CheckChanges]. The receiver is the tree's previous weight, so only the changed elements need to
+// be examined.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
+	var before *etree.Element
 	Compare(old, next, func(above Trail, e *etree.Element) {
+		before = e
 		w.elements--
 		w.size -= formattedSize(len(above), e)
 	}, func(above Trail, e *etree.Element) {
 		w.add(above, e)
 		if err == nil {
-			err = lim.checkElement(len(above)+1, e)
+			err = cmp.Or(lim.checkElement(len(above)+1, e), lim.checkStartTag(before, e))
 		}
 	})
 	return w, cmp.Or(err, w.checkLimits(lim))
@@ -145,18 +148,32 @@ func (lim Limits) checkElement(depth int, e *etree.Element) error {
 			return fmt.Errorf("document: attribute %s of %s has %d bytes, the limit is %d", a.Key, e.Tag, n, lim.Value)
 		}
 	}
-	for _, t := range e.Child {
-		if text, ok := t.(*etree.CharData); ok && len(text.Data) > lim.Value/longestEscape {
-			if n := len(appendText(nil, text)); n > lim.Value {
-				return fmt.Errorf("document: the text of %s has %d bytes, the limit is %d", e.Tag, n, lim.Value)
-			}
-		}
+	if err := lim.checkTextLength(e); err != nil {
+		return err
 	}
 	switch {
 	case depth > lim.Depth:
 		return fmt.Errorf("document: elements nest deeper than %d", lim.Depth)
 	case len(e.Attr) > lim.Attrs:
 		return fmt.Errorf("document: element %s has more than %d attributes", e.Tag, lim.Attrs)
+	}
+	return nil
+}
+
+// checkTextLength checks the length of an element's text. It adds up adjacent text nodes, which result from
+// deleting an element between them, because the parser reads them as one.
+func (lim Limits) checkTextLength(e *etree.Element) error {
+	n := 0
+	for _, t := range e.Child {
+		text, ok := t.(*etree.CharData)
+		if !ok {
+			n = 0
+			continue
+		}
+		n += escapedLen(text.Data, false)
+		if n > lim.Value {
+			return fmt.Errorf("document: the text of %s has %d bytes, the limit is %d", e.Tag, n, lim.Value)
+		}
 	}
 	return nil
 }

@@ -227,7 +227,7 @@ func (w *writer) finish() (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	if err := w.checkSizeLimits(); err != nil {
+	if err := w.checkReadable(); err != nil {
 		return Outcome{}, err
 	}
 	if !moved && n == on && document.Equal(w.old, w.root) {

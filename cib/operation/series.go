@@ -60,16 +60,20 @@ func (w *writer) validationError(faults []schema.Fault) error {
 	return w.refuse(cib.CodeConfig, msgSchema+formatFaults(w.visibleFaults(faults)))
 }
 
-// checkSizeLimits refuses a write that would make the document too large to parse again
-// from disk or from the network.
-func (w *writer) checkSizeLimits() error {
+// checkReadable refuses a write if the resulting document could not be parsed again from disk or from the
+// network. Every change to a CIB passes this check, wherever its names and values came from.
+func (w *writer) checkReadable() error {
 	var err error
+	lim := document.DefaultLimits()
 	if w.series != nil && w.series.at != nil {
-		if w.weight, err = w.series.weight.After(w.old, w.root, document.DefaultLimits()); err == nil {
+		if w.weight, err = w.series.weight.After(w.old, w.root, lim); err == nil {
 			return nil
 		}
 	}
-	if w.weight, err = document.Weigh(w.root, document.DefaultLimits()); err != nil {
+	if w.weight, err = document.Weigh(w.root, lim); err == nil {
+		err = document.CheckChanges(w.old, w.root, lim)
+	}
+	if err != nil {
 		return w.refuse(cib.CodeDataErr, err.Error())
 	}
 	return nil
