@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -12,7 +13,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func (c *Core) deliver(from messaging.MemberID, body []byte) {
+func (c *Core) deliver(ev *Deliver) {
+	from, body := ev.From, ev.Body
+	if ev.Transitional {
+		c.leaveTerm()
+	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
 		return // this replica is in no group or is excluded, or the sender is excluded
 	}
@@ -29,7 +34,8 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		if c.mode == ModeReady && m.Tag == c.tag {
+		// After a gap, positions no longer identify writes, and the group is about to end.
+		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}
 	case kindResync:
@@ -60,7 +66,7 @@ func (c *Core) deliverInGroup(from messaging.MemberID, m message) {
 			c.wantEcho(false)
 		}
 	case kindRing:
-		c.onRingReport(m.Ring)
+		c.onRingReport(from, m.Ring)
 	case kindPromise:
 		c.onPromise(from, m)
 	case kindConfirm:
@@ -88,12 +94,18 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	}
 	c.applied++
 	c.changes++
-	res, volatile, err := c.applyOnce(from, &m, o)
+	res, eff, err := c.applyOnce(from, &m, o)
+	if err != nil || m.Kind != kindWrite || m.Req.HeldOnly {
+		eff = affectsStatus
+	}
+	if eff == repeatsConfig && c.stampUnchanged(from) {
+		c.persist()
+	}
 	if c.checkpointDue {
 		c.checkpoint()
 	}
 	c.noteOutcome(from, &m, err)
-	durable := m.Kind == kindWrite && !m.Req.HeldOnly && !volatile && err == nil
+	durable := eff > affectsStatus
 	if from != c.self {
 		onDisk := durable && c.hasTerms()
 		if m.All || c.mustEcho(from, onDisk) {
@@ -104,8 +116,8 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	if o != nil {
 		o.applied, o.pos, o.result, o.err = true, c.applied, res, err
 		if durable {
-			o.durable, o.persist, o.quorate = true, c.persisted, c.hadQuorum && c.hasTerms()
-			o.unconfirmed = c.hasTerms() && !c.auth.isDecided()
+			o.effect, o.persist, o.quorate = eff, c.persisted, c.hadQuorum && c.hasTerms()
+			o.unconfirmed = c.hasTerms() && !c.isDecided(c.standingOf(c.self))
 		}
 		c.waits = append(c.waits, o)
 	}
@@ -115,39 +127,38 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 // applyOnce executes a message. If the message is a retry with a known request ID,
 // applyOnce returns the result of the first attempt instead. On the replica that sent the
 // message, o is the pending write, and receives one error for each attribute update.
-func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, bool, error) {
+func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, effect, error) {
 	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyBatch(from, m.updates())
 		res := cib.Result{Version: operation.VersionOf(c.root)}
 		if m.Kind == kindAttr {
-			return res, true, errs[0]
+			return res, affectsStatus, errs[0]
 		}
 		if o != nil {
 			for i, a := range o.updates {
 				a.err = errs[i]
 			}
 		}
-		return res, true, nil
+		return res, affectsStatus, nil
 	}
 	key := m.key()
 	if key == "" || c.negotiated.version < versionRequestIDs {
 		return c.execute(from, m)
 	}
 	if a, again := c.results.byKey[key]; again {
-		return a.Result, a.Light, a.error()
+		return a.Result, a.effectOfRetry(m), a.error()
 	}
-	res, volatile, err := c.execute(from, m)
-	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: volatile})
-	return res, volatile, err
+	res, eff, err := c.execute(from, m)
+	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: eff == affectsStatus})
+	return res, eff, err
 }
 
-// execute applies a write, an attribute update or a flush. Its boolean result is true if the
-// change affects only the status section, which is not stored on disk.
-func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
+// execute applies a write, an attribute update or a flush.
+func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, eff effect, err error) {
 	switch m.Kind {
 	case kindWrite:
 		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < versionACLChecks
-		return c.write(cib.Request(*m.Req), *m.Meta)
+		return c.executeWrite(from, m)
 	case kindAttr:
 		if c.negotiated.version >= versionACLChecks {
 			err = c.checkAttrAccess(*m.Attr)
@@ -160,7 +171,7 @@ func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, vol
 		c.flush(m.Name)
 		res.Version = operation.VersionOf(c.root)
 	}
-	return res, true, err
+	return res, affectsStatus, err
 }
 
 // flush writes the dampened values of an attribute, or of all attributes if name is "".
@@ -175,37 +186,6 @@ func (c *Core) flush(name string) {
 	if failed := c.writeDue(); len(failed) > 0 {
 		c.notice(1, "attributes not written", "name", name, "count", len(failed), "err", failed.firstError(""))
 	}
-}
-
-func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, volatile bool, err error) {
-	out, err := c.writes.Next(c.root, req, meta)
-	if err != nil {
-		return cib.Result{}, false, err
-	}
-	if !out.Changed || req.DryRun {
-		// This write changed nothing. Its reply may still have to wait for the disk,
-		// because the write may rely on an earlier configuration change that is not stored
-		// yet.
-		return out.Result, req.Section == "status", nil
-	}
-	old := c.root
-	c.root = out.Root
-	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
-	revoked := c.trackTickets(old)
-	// A merge prefers a document that has received writes. The controllers' own writes are
-	// not counted, because every new DC repeats them.
-	if out.Config && !req.HeldOnly && c.hasTerms() {
-		c.record.countChange(c.group)
-		c.stampWrite()
-		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
-		if raised && req.Op != cib.OpErase && req.Op != cib.OpUpgrade {
-			c.record.AdminEpoch = out.Result.Version.AdminEpoch
-		}
-	}
-	if out.Config || revoked {
-		c.persist()
-	}
-	return out.Result, !out.Config, nil
 }
 
 // applyLegacyUpdate applies an attribute update as the protocol versions before versionBatchedAttrs
@@ -230,9 +210,11 @@ func (c *Core) applyAttrWrites(reqs []cib.Request, user string) error {
 	var first error
 	for _, req := range reqs {
 		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < versionACLChecks}
-		if _, _, err := c.write(req, meta); err != nil && first == nil {
-			first = err
+		out, err := c.write(req, meta)
+		if out.Config {
+			c.persist()
 		}
+		first = cmp.Or(first, err)
 	}
 	return first
 }

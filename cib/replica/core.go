@@ -62,9 +62,9 @@ type membership struct {
 	// continuing lists the members that have stayed in the process group without
 	// interruption since this replica was last ready.
 	continuing []messaging.MemberID
-	syncedSize int             // number of members at the latest synchronization
-	splitAt    cib.Version     // version at the latest synchronization, or when members last left
-	had        map[string]bool // see [ownAttrs.Had]
+	syncedSize int         // number of members at the latest synchronization
+	splitAt    cib.Version // version at the latest synchronization, or when members last left
+	had        attrHistory
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
@@ -72,7 +72,9 @@ type membership struct {
 	// in an earlier term with a majority (see record.Voter).
 	presentVoters []messaging.NodeID
 	auth          quorumState
-	hadQuorum     bool // the group had quorum the last time that its quorum state was known
+	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
+	hadQuorum     bool                               // this member's writes had quorum the last time that their standing was known
+	lostQuorum    bool                               // see [statement.LostQuorum]
 }
 
 // ringState is what a replica knows about the ring.
@@ -81,7 +83,6 @@ type ringState struct {
 	seed        string
 	ringID      messaging.RingID // the latest ring that any event has named
 	ring        *ringReport      // the latest quorum view
-	reportSeq   uint64           // sequence number of the ring in the latest quorum view
 }
 
 // A position tracks how far the writes of the current group have been applied and
@@ -126,7 +127,7 @@ type pendingWrite struct {
 	pos     uint64           // position in the group's message order, once applied
 	persist uint64           // index of the Persist that must succeed before the reply
 	enough  bool             // enough members have confirmed the write
-	durable bool             // enough members must store the write, not just apply it
+	effect  effect
 	// unconfirmed is set if the write was applied before the current group agreed on an
 	// election [term]. The write must be stored again with a [stamp] from that term before
 	// it is acknowledged.
@@ -136,6 +137,9 @@ type pendingWrite struct {
 	err         error
 }
 
+// durable reports whether enough members must store the write, not just apply it.
+func (o *pendingWrite) durable() bool { return o.effect > affectsStatus }
+
 // New creates a replica for a document without replication metadata. Such a replica
 // expects no [Quorum] events and never proposes an election term. The daemon uses [Start]
 // instead.
@@ -144,7 +148,7 @@ func New(root *etree.Element) *Core {
 		root:       root,
 		grants:     grants{}.updatedFrom(root, ""),
 		supported:  protocol.Range{Oldest: Oldest, Newest: Newest},
-		membership: membership{mode: ModeAlone, had: map[string]bool{}},
+		membership: membership{mode: ModeAlone},
 		ops:        map[uint64]*pendingWrite{},
 		byID:       map[uint64]uint64{},
 	}
@@ -209,10 +213,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *View:
 		c.onViewChange(ev.Change)
 	case *Deliver:
-		if ev.Transitional {
-			c.leaveTerm()
-		}
-		c.deliver(ev.From, ev.Body)
+		c.deliver(ev)
 	case *Lost:
 		c.onGroupLost()
 	case *Write:
@@ -284,7 +285,7 @@ func (c *Core) submit(id uint64, m message) {
 		c.act(&Answer{ID: id, Err: c.excludedError()})
 		return
 	}
-	if err := c.checkAccess(&m); err != nil {
+	if err := cmp.Or(c.checkAccess(&m), c.checkReadable(&m)); err != nil {
 		c.act(&Answer{ID: id, Err: err})
 		return
 	}
@@ -355,8 +356,12 @@ func (c *Core) onGroupLost() {
 		}
 	}
 	c.waits = nil
-	c.noteSeparation()
-	c.auth, c.promiseAt, c.position = quorumState{}, 0, position{}
+	if c.mode == ModeReady {
+		c.continuing = c.members
+	}
+	c.splitAt, c.position = operation.VersionOf(c.root), position{}
+	c.noteSeparation(c.continuing)
+	c.leaveTerm()
 	c.ring, c.ringID = nil, messaging.RingID{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
 	c.lineage, c.tag, c.continuing = "", "", nil
@@ -380,13 +385,14 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.continuing = before
 		c.onMembersLeft(before)
 	}
-	wereContinuing := len(c.continuing)
+	together := c.continuing
 	c.continuing = slices.DeleteFunc(slices.Clone(c.continuing), func(m messaging.MemberID) bool {
 		is := func(ch messaging.MemberChange) bool { return ch.Member == m }
 		return slices.ContainsFunc(ch.Joined, is) || slices.ContainsFunc(ch.Left, is)
 	})
-	if len(c.continuing) < wereContinuing {
-		c.auth = quorumState{} // the members that left may have continued without this one
+	if len(c.continuing) < len(together) {
+		c.noteSeparation(together)
+		c.leaveTerm() // the members that left may have continued without this one
 	}
 	c.forgetDeparted(ch.Left)
 	if c.mode == ModeRefused && c.negotiated.refused != nil {
@@ -422,7 +428,6 @@ func (c *Core) newGroup(tag string) {
 	for _, o := range c.waits {
 		o.pos = 0 // all remaining members have applied the write
 	}
-	c.requireNewStamps()
 	c.resetQuorumState()
 	c.checkpoint()
 }

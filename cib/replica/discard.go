@@ -91,7 +91,7 @@ func describeChanges(from, to *etree.Element) string {
 // same position in the message order.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
-		if o.durable && o.err == nil {
+		if o.durable() && o.err == nil {
 			o.err = &cib.Error{
 				Code: cib.CodeTimeout,
 				What: cib.OutcomeOpen,

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -176,14 +177,15 @@ func (c *Core) requestEchoFromAll() {
 func (c *Core) answerCompletedWrites() {
 	left := c.waits[:0]
 	for _, o := range c.waits {
+		needsDisks := o.durable() && c.hasTerms()
 		switch {
 		case o.enough || o.err != nil:
-		case o.durable && c.hasTerms():
+		case needsDisks:
 			o.enough, o.err = c.onEnoughDisks(o)
 		default:
 			o.enough = c.appliedByEnough(o)
 		}
-		if o.err != nil || (o.enough && o.persist <= c.stored) {
+		if o.err != nil || o.enough && o.persist <= c.stored && (!needsDisks || c.mayAcknowledge()) {
 			c.finish(o)
 			continue
 		}
@@ -216,7 +218,7 @@ func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	switch {
 	case c.mode != ModeReady:
 		return false, nil
-	case o.quorate && c.auth.standing == standingNone:
+	case o.quorate && c.standingOf(c.self) == standingNone:
 		return false, madeButUnsafe(cib.CodeTimeout, "but this partition has lost quorum, so the change may be lost when the cluster merges")
 	case !c.auth.established && len(c.auth.promises) == len(c.members):
 		return false, madeButUnsafe(cib.CodeError, tooFewDisks)
@@ -252,7 +254,7 @@ func madeButUnsafe(code cib.Code, why string) error {
 // writes were applied.
 func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
-		o.unconfirmed = o.durable && c.hasTerms()
+		o.unconfirmed = o.durable() && c.hasTerms()
 		o.enough = o.enough && !o.unconfirmed
 	}
 }
@@ -260,14 +262,15 @@ func (c *Core) requireNewStamps() {
 // requestConfirmation handles the writes that were applied before the group knew whether
 // it had quorum. It asks the members to give those writes a [stamp] and to store them.
 func (c *Core) requestConfirmation() {
-	if c.confirming || c.mode != ModeReady || !c.auth.isDecided() {
+	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
 	}
 	m := message{Kind: kindConfirm, Tag: c.tag}
 	for _, o := range c.waits {
 		if o.unconfirmed {
 			c.confirming = true
-			m.Stamp = m.Stamp || o.result.Applied
+			m.Stamp = m.Stamp || o.effect == changesConfig
+			m.Repeat = m.Repeat || o.effect == repeatsConfig
 		}
 	}
 	if c.confirming {
@@ -282,14 +285,16 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
-	if !c.auth.isDecided() {
+	if !c.isDecided(c.standingOf(from)) {
 		return // the sender asks again once the group knows whether it has quorum
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
-	if m.Stamp {
-		c.record.countChange(c.group) // the other side of a split may have counted a different write
-		c.stampWrite()
+	switch {
+	case m.Stamp:
+		c.stampWrite(from) // this counts the change again: the other side of a split may have counted another
+	case m.Repeat:
+		c.stampUnchanged(from)
 	}
 	c.persist()
 	if from != c.self {
@@ -297,7 +302,8 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 		return
 	}
 	for _, o := range c.waits {
-		if o.unconfirmed && (m.Stamp || !o.result.Applied) {
+		covered := m.Stamp || o.effect < changesConfig && (m.Repeat || o.effect < repeatsConfig)
+		if o.unconfirmed && covered {
 			o.unconfirmed, o.pos, o.persist = false, c.applied, c.persisted
 		}
 	}
@@ -314,7 +320,7 @@ func (c *Core) onMembersLeft(before []messaging.MemberID) {
 		}
 	}
 	if continuing < len(before) {
-		c.noteSeparation()
+		c.splitAt = operation.VersionOf(c.root)
 	}
 	c.minority = c.minority || 2*continuing < len(before)
 	c.requireNewStamps()

@@ -6,6 +6,8 @@ package replica
 import (
 	"fmt"
 	"testing"
+
+	"github.com/quorate/quorate/cib"
 )
 
 // Two of three replicas acknowledge a write and then lose power. The third replica misses
@@ -47,4 +49,42 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Three of five nodes run, so a write needs all three disks. Node 3 fails before it has
+// stored the write. Its last message is lost, so the ring delivers node 2's echo after a gap.
+// Nodes 3, 4 and 5 then form a majority.
+func TestTransitionalEchoDoesNotAcknowledgeOnTooFewDisks(t *testing.T) {
+	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
+		w := newRunningCluster(t, 5, nil)
+		w.quiet = true
+		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
+		w.crash(w.nodes[3])
+		w.crash(w.nodes[4])
+		w.drain()
+
+		w.createResource(first)
+		id := first.asked[first.next]
+		w.drain(second, third)
+		// Node 3 sends a message that nobody receives.
+		w.request(third, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(`<node_state id="3"/>`)})
+		w.save(second)
+		for _, body := range w.sent[second.id] {
+			for _, n := range []*node{first, second} {
+				n.inbox = append(n.inbox, &Deliver{From: second.member, Body: body, Transitional: gap})
+			}
+		}
+		w.sent[second.id] = nil
+		w.crash(third)
+		w.drain()
+
+		w.powerOff()
+		for _, n := range w.nodes[2:] {
+			w.start(n)
+		}
+		w.drain()
+		w.commit(third, 1)
+		w.healAndDrain()
+		w.wantKeptIfAcknowledged(id)
+	})
 }

@@ -20,11 +20,7 @@ import (
 func (c *Core) installMerged(ch choice) {
 	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
-		// All members received the same chunks, so all of them get this error. Each member
-		// keeps its own document. The next digest comparison or synchronization detects if
-		// those documents differ.
-		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
-		c.finishSync()
+		c.onUnusableDocument(ch, err)
 		return
 	}
 	lost := c.losesChanges(c.sync.states[ch.config], root)
@@ -55,6 +51,18 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
+// onUnusableDocument handles a chosen document that cannot be parsed. All members received the same chunks,
+// so all of them get the error. They must not continue with their own documents, because an outdated one
+// would take part in the next term. The synchronization stalls instead, and [Core.checkSyncProgress]
+// restarts it. Older releases do continue, and the other members of their group have to follow them.
+func (c *Core) onUnusableDocument(ch choice, err error) {
+	c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
+	if !c.hasTerms() {
+		c.adoptRecord(ch)
+		c.finishSync()
+	}
+}
+
 // configDigest returns a digest of the configuration section.
 func configDigest(root *etree.Element) string {
 	config := document.Child(root, "configuration")
@@ -82,6 +90,8 @@ func (c *Core) adoptRecord(ch choice) {
 		}
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
+	// A loss of quorum may have made the status section outdated, so it is inherited with that section.
+	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
 	c.record = merged
 }
 
@@ -93,12 +103,7 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 		return ch.merged
 	}
 	source := c.sync.states[ch.status]
-	// The status section may come from a member that lost quorum. It is outdated if other
-	// members continued with quorum, because they may have revoked tickets before they
-	// lost power.
-	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
-		source.Record.Term.compare(c.record.Term) < 0
-	revoked := c.revokeEndedGrants(root, outdated)
+	revoked := c.revokeEndedGrants(root, source)
 	restored := c.restoreAttrs(root, source)
 	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }

@@ -100,3 +100,28 @@ func TestNodeThatIsOnlyBehindReportsNoLoss(t *testing.T) {
 		t.Errorf("node 3 logged %q, want %q and no loss", got, want)
 	}
 }
+
+// Node 3 is separated twice. In between, it deletes an attribute. During the second separation it deletes
+// another one, and the other nodes set the first one again.
+func TestMergeRemovesOnlyAttributesDeletedDuringTheSeparation(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	first, third := w.nodes[0], w.nodes[2]
+	update := func(n *node, name string, remove bool) {
+		n.next++
+		up := cib.AttrUpdate{Node: "node3", Name: name, Value: "1", Delete: remove}
+		w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: "3", AttrUpdate: up}})
+		w.drain()
+	}
+	update(third, "again", false)
+	update(third, "deleted", false)
+	w.isolate(third)
+	w.healAndDrain()
+	update(third, "again", true)
+	w.isolate(third)
+	update(third, "deleted", true)
+	update(first, "again", false)
+	w.healAndDrain()
+	if root := first.core.Root(); !has(root, "status-3-again") || has(root, "status-3-deleted") {
+		t.Errorf("the status is %s", document.Format(statusOf(root)))
+	}
+}

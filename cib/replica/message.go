@@ -71,6 +71,7 @@ type message struct {
 	Failed  bool        `codec:"f,omitempty"`  // kindAck, kindPromise: the sender's disk has failed
 	Sum     uint64      `codec:"u,omitempty"`  // kindAck: checksum of the outcomes up to Pos
 	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: one of the writes changed the configuration
+	Repeat  bool        `codec:"rp,omitempty"` // kindConfirm: one of them is a configuration write that changed nothing
 }
 
 // sentRequest is the wire form of a [cib.Request]. It omits empty fields to keep messages small.
@@ -113,6 +114,10 @@ type statement struct {
 	// same election term. A merge then prefers the side with Survivor set, which is the one
 	// that was not fenced.
 	Survivor bool `codec:"sv,omitempty"`
+	// LostQuorum is set if the member has been without quorum since its latest term was established.
+	LostQuorum bool `codec:"lq,omitempty"`
+	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
+	HoldsTicket bool `codec:"ht,omitempty"`
 	// Resumed is set if the member's status section comes from the snapshot that it saved
 	// before a restart. ResumedAt is the version of that snapshot.
 	Resumed   bool        `codec:"rs,omitempty"`

@@ -6,6 +6,8 @@ package replica
 import (
 	"fmt"
 	"testing"
+
+	"github.com/quorate/quorate/messaging"
 )
 
 // coldStart powers everything off and starts the given nodes with the given node list.
@@ -83,4 +85,59 @@ func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	}
 	w.coldStart([]int{1, 2, 3}, 1, 2, 3)
 	w.wantNothingLost()
+}
+
+// Without a node list (transport udp with expected_votes), the quorum view lists only the
+// nodes that are in the ring. The configuration never changes in this test. A bare majority
+// starts, and one of its disks is slow or full. After a power failure, another majority starts.
+func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
+	for _, tc := range []struct {
+		name          string
+		before, after []int
+		all           []int
+		diskFails     bool
+	}{
+		{"five nodes and a slow disk", []int{1, 2, 3}, []int{3, 4, 5}, []int{1, 2, 3, 4, 5}, false},
+		{"three nodes and a full disk", []int{1, 2}, []int{2, 3}, []int{1, 2, 3}, true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			withControl(t, "no node list", func(t *testing.T, noList bool) {
+				w := newRunningCluster(t, len(tc.all), nil)
+				w.quiet = true
+				w.noNodeList = noList
+				origin, shared := w.nodes[0], w.nodes[tc.after[0]-1]
+				w.coldStart(tc.all, tc.before...)
+				w.createResource(origin)
+				id := origin.asked[origin.next]
+				if tc.diskFails {
+					shared.diskFails = true
+					w.drain(shared)
+					w.save(shared)
+				}
+				w.drain(shared)
+
+				shared.diskFails = false
+				w.coldStart(tc.all, tc.after...)
+				w.commit(shared, 1)
+				w.healAndDrain()
+				w.wantKeptIfAcknowledged(id)
+			})
+		})
+	}
+}
+
+func TestConfiguredNodesIncludeThoseKnownOnlyByVotes(t *testing.T) {
+	two := []messaging.Node{{ID: 1, Votes: 1, Member: true}, {ID: 2, Votes: 1, Member: true}}
+	for name, tc := range map[string]struct {
+		view messaging.QuorumView
+		want string
+	}{
+		"no node list":  {messaging.QuorumView{Nodes: two, ExpectedVotes: 3, TotalVotes: 2}, "[0 1 2]"},
+		"quorum device": {messaging.QuorumView{Nodes: two, ExpectedVotes: 3, TotalVotes: 3}, "[1 2]"},
+		"absent node":   {messaging.QuorumView{Nodes: append(two, messaging.Node{ID: 3, Votes: 2}), ExpectedVotes: 4, TotalVotes: 2}, "[1 2 3]"},
+	} {
+		if got := fmt.Sprint(configuredNodes(tc.view)); got != tc.want {
+			t.Errorf("%s: the nodes are %s, want %s", name, got, tc.want)
+		}
+	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -27,7 +26,7 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// Had lists the node's attributes at the time when it lost contact with other members.
+	// Had lists the node's attributes at the time when it lost contact with the joining members.
 	// An attribute that is in Had but not in State has since been deleted.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
@@ -44,21 +43,53 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
 }
 
-// noteSeparation records the version and this node's attribute names when the replica is separated from
-// other members.
-func (c *Core) noteSeparation() {
-	c.splitAt = operation.VersionOf(c.root)
+// An attrHistory records which attributes of this node the other nodes may still have. It numbers the
+// occasions on which the replica was separated from other members.
+type attrHistory struct {
+	separations uint64
+	names       map[string]uint64           // the latest separation at which the node had each attribute
+	together    map[messaging.NodeID]uint64 // the latest separation until which each node was in the group
+}
+
+// noteSeparation records this node's attribute names when the replica is separated from some of the
+// members that have shared its status section until now.
+func (c *Core) noteSeparation(members []messaging.MemberID) {
+	h := &c.had
+	if h.names == nil {
+		h.names, h.together = map[string]uint64{}, map[messaging.NodeID]uint64{}
+	}
+	h.separations++
+	for _, m := range members {
+		h.together[m.Node] = h.separations
+	}
+	oldest := h.separations
+	for _, n := range h.together {
+		oldest = min(oldest, n)
+	}
+	maps.DeleteFunc(h.names, func(_ string, n uint64) bool { return n < oldest })
 	for nv := range document.All(document.Child(nodeState(c.root, c.node), "transient_attributes"), "nvpair") {
-		if len(c.had) < maxOwnNames {
-			c.had[document.Get(nv, "name")] = true
+		if name := document.Get(nv, "name"); h.names[name] > 0 || len(h.names) < maxOwnNames {
+			h.names[name] = h.separations
 		}
 	}
+}
+
+// hadAttrs returns the sorted names of the attributes that this node has had since it was separated from the
+// members that are joining it. If those members have any other attribute for this node, they set it.
+func (c *Core) hadAttrs() []string {
+	since := c.had.separations + 1
+	for _, m := range c.members {
+		if m != c.self && !slices.Contains(c.continuing, m) {
+			since = min(since, c.had.together[m.Node])
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.had.names)), func(name string) bool { return c.had.names[name] < since })
 }
 
 // ownAttrs returns this node's own attributes, to be sent during a synchronization. It
 // returns nil if they are too large.
 func (c *Core) ownAttrs() *ownAttrs {
-	own := &ownAttrs{Had: slices.Sorted(maps.Keys(c.had))}
+	own := &ownAttrs{Had: c.hadAttrs()}
 	entries := c.table.Entries()
 	if c.resume != nil {
 		// The public attributes in a snapshot may be older than those of the running members.

@@ -79,7 +79,7 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 			witnesses = append(witnesses, member.Node)
 		}
 	}
-	return 2*countIn(rec.Voters, witnesses) > len(rec.Voters)
+	return 2*countAmong(witnesses, rec.Voters) > len(rec.Voters)
 }
 
 // bestOfIdentity chooses among documents that have the same identity, or that all have none.
@@ -134,7 +134,7 @@ func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messag
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
 		other := s[o].Record
-		return slices.Equal(own.Voters, other.Voters) || own.Written.Term.compare(other.Written.Term) <= 0
+		return sameCluster(own.Voters, other.Voters) || own.Written.Term.compare(other.Written.Term) <= 0
 	})
 }
 
@@ -152,7 +152,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Running, y.Running),
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
-			compareBool(x.InTerm || x.Quorate, y.InTerm || y.Quorate),
+			compareBool(x.InTerm || x.Quorate || x.HoldsTicket, y.InTerm || y.Quorate || y.HoldsTicket),
+			cmp.Compare(termOf(x).Major, termOf(y).Major),
+			// With two_node, both sides may have quorum, and each counts its own minor terms.
+			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
@@ -250,6 +253,7 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		if other.ID != merged.ID {
 			continue
 		}
+		merged.Denied = merged.Denied.union(other.Denied)
 		if other.Promised.compare(merged.Promised) > 0 {
 			merged.Promised = other.Promised
 		}

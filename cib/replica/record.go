@@ -74,7 +74,7 @@ type record struct {
 	// document.
 	Term term `codec:"t" json:"term"`
 	// Voters is the list of configured nodes at the time when a majority last established an
-	// election [term].
+	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
 	// Voter is set if this replica has stored the document in an election [term] that had a
 	// majority. It is the only field of the record that can differ between the members of a
@@ -89,6 +89,8 @@ type record struct {
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
+	// Denied counts the revocations by replicas that knew of no grant.
+	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 
 	// The fields Written and Last change with each write, so they are stored in Mark.Head.
 	Written stamp   `codec:"w" json:"-"`

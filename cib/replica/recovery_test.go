@@ -261,3 +261,17 @@ func TestMergePrefersAcknowledgedWrite(t *testing.T) {
 		t.Error("the acknowledged write is lost")
 	}
 }
+
+// withControl runs a scenario without and with its decisive ingredient.
+func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
+	t.Run("control", func(t *testing.T) { scenario(t, false) })
+	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
+}
+
+// wantKeptIfAcknowledged checks that the client was not told of a success for a write that is gone.
+func (w *simCluster) wantKeptIfAcknowledged(id string) {
+	w.t.Helper()
+	if w.acked[id] && !has(w.nodes[0].core.Root(), id) {
+		w.t.Errorf("write %s was acknowledged by a node with quorum and is lost", id)
+	}
+}

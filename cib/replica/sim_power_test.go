@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/messaging"
 )
 
 // The simulations in this file have no limit on how many nodes fail, and start nodes in any order.
@@ -27,6 +26,8 @@ type scenario struct {
 	grow bool
 	// badDisks lets disks fail and recover.
 	badDisks bool
+	// If noNodeList is set, the cluster is configured only with its expected votes.
+	noNodeList bool
 	// If conflicts is set, two disjoint groups may accept writes with quorum, so a merge
 	// cannot keep all writes. For example, node 2 of a two-node cluster writes while node
 	// 1's replica is down, or nodes are added while others are down.
@@ -51,6 +52,8 @@ func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 			continue
 		}
 		switch r := w.rng.IntN(100); {
+		case r < 2:
+			w.receiveLateView(n)
 		case r < 50:
 			w.run(n, 1+w.rng.IntN(4))
 		case r < 85:
@@ -71,7 +74,7 @@ func (w *simCluster) injectFault(s scenario) {
 	// Node 1 must not be in the ring without a running replica. It would give node 2
 	// quorum, and node 2 would then acknowledge its waiting writes alone.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
-	switch r := w.rng.IntN(20); {
+	switch r := w.rng.IntN(23); {
 	case n.absent:
 	case r < 8 && n.core == nil:
 		w.start(n)
@@ -85,22 +88,11 @@ func (w *simCluster) injectFault(s scenario) {
 		w.powerOff()
 	case r < 17:
 		w.split(2)
+	case r < 20:
+		w.stallRing(w.part[n.id])
 	default:
 		w.split(1)
 	}
-}
-
-// deliverAfterGap delivers the messages that a node sent in its old group, but only to the members that
-// stay in its partition.
-func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
-	for _, body := range w.sent[n.id] {
-		for _, p := range w.peers(w.part[n.id]) {
-			if slices.Contains(group, p.member) {
-				p.inbox = append(p.inbox, &Deliver{From: n.member, Body: w.mutated(body)})
-			}
-		}
-	}
-	w.sent[n.id] = nil
 }
 
 // kill ends a node's replica and leaves the node in the ring.
@@ -136,7 +128,8 @@ func (w *simCluster) replaceMachines() {
 
 func runScenario(t testing.TB, seed uint64, s scenario, mutate func(*message)) *simCluster {
 	w := newSimCluster(t, seed, s.nodes)
-	w.quiet, w.mutate = true, mutate
+	w.quiet, w.lossy, w.noNodeList, w.mutate = true, true, s.noNodeList, mutate
+	w.checksDisks = !s.arbiter && !s.grow
 	if s.arbiter {
 		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
 	}
@@ -183,6 +176,8 @@ var scenarios = map[string]scenario{
 	"replaced machines": {nodes: 3, replace: true},
 	"quorum device":     {nodes: 2, arbiter: true},
 	"growing node list": {nodes: 5, grow: true},
+	"three unlisted":    {nodes: 3, noNodeList: true, badDisks: true},
+	"five unlisted":     {nodes: 5, noNodeList: true},
 }
 
 func TestQuorateWritesSurvivePowerFailures(t *testing.T) {
@@ -237,6 +232,11 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		"the ring's quorum makes a majority": {"three nodes", func(m *message) {
 			if m.Ring != nil && m.Ring.Quorate {
 				m.Ring.Nodes = m.Ring.Members[:1]
+			}
+		}},
+		"absent nodes without a name do not count": {"three unlisted", func(m *message) {
+			if m.Ring != nil {
+				m.Ring.Nodes = m.Ring.Members
 			}
 		}},
 		"an empty document may win": {"replaced machines", mutateStatement(func(st *statement) {

@@ -39,6 +39,7 @@ type node struct {
 	quorate   bool // according to the latest quorum view that the replica has handled
 	discarded []*etree.Element
 	inbox     []Event // events not handled yet, in delivery order
+	lateViews []Event // quorum views that the node has not received yet
 	saves     []*Persist
 	timers    []string
 	next      uint64
@@ -65,12 +66,21 @@ type simCluster struct {
 	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
 	// counted records, by request ID, whether each increment was acknowledged.
 	counted map[string]bool
+	// missedWrite is set once a write has been lost in a gap.
+	missedWrite bool
 	// If releases is set, each starting node picks one of these protocol ranges at random.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
 	// mutate, if set, injects a bug into a message before it is ordered.
 	mutate func(*message)
+	// If noNodeList is set, a quorum view names only the nodes that are in the ring.
+	noNodeList bool
+	// If lossy is set, membership changes lose messages, and quorum views may be late.
+	lossy bool
+	// If checksDisks is set, a write that is acknowledged with quorum must be on half of the disks.
+	checksDisks bool
+	unstored    []string // the writes that were not
 }
 
 func newSimCluster(t testing.TB, seed uint64, n int) *simCluster {
@@ -127,24 +137,28 @@ func (w *simCluster) announceMembership(part int, before map[messaging.NodeID][]
 		// The membership event and the quorum event come from different streams, so they
 		// may arrive in either order.
 		w.rng.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
-		n.inbox = append(n.inbox, events...)
+		for _, ev := range events {
+			w.post(n, ev)
+		}
 	}
 }
 
 // quorumView returns the quorum view of a partition.
 func (w *simCluster) quorumView(part int) messaging.QuorumView {
 	view := messaging.QuorumView{Ring: messaging.RingID{Rep: 1, Seq: w.ring}}
-	present := 0
 	for _, n := range w.nodes {
 		member := n.inRing && w.part[n.id] == part
 		if member {
-			present++
+			view.TotalVotes++
 		}
 		if !n.absent {
+			view.ExpectedVotes++
+		}
+		if member && w.noNodeList || !n.absent && !w.noNodeList {
 			view.Nodes = append(view.Nodes, messaging.Node{ID: n.id, Votes: 1, Member: member})
 		}
 	}
-	view.Quorate = 2*present > len(view.Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
+	view.Quorate = 2*view.TotalVotes > view.ExpectedVotes || w.tieBreaker != nil && w.tieBreaker(part)
 	return view
 }
 
@@ -183,7 +197,7 @@ func (w *simCluster) start(n *node) {
 		n.core.supported = w.releases[w.rng.IntN(len(w.releases))]
 	}
 	n.member = messaging.MemberID{Node: n.id, Client: w.conns}
-	n.inbox, n.saves, n.timers = nil, nil, nil
+	n.inbox, n.lateViews, n.saves, n.timers = nil, nil, nil, nil
 	w.sent[n.id] = nil
 	before[n.id] = nil
 	n.inbox = append(n.inbox, &Joined{Self: n.member})
@@ -218,6 +232,7 @@ func (w *simCluster) crash(n *node) {
 	n.core, n.inRing = nil, false
 	w.sent[n.id] = nil
 	w.ring++
+	w.loseMessages(before)
 	w.announceMembership(w.part[n.id], before)
 }
 
@@ -231,6 +246,7 @@ func (w *simCluster) split(parts int) {
 			w.part[n.id] = w.rng.IntN(parts)
 		}
 	}
+	w.loseMessages(before)
 	for _, n := range w.nodes {
 		if n.core != nil && w.rng.IntN(2) == 0 {
 			w.deliverAfterGap(n, before[n.id])
@@ -314,6 +330,7 @@ func (w *simCluster) answered(n *node, a *Answer) {
 		w.acked[id] = true
 		if w.hasQuorum(n) {
 			w.safe[id] = true
+			w.checkDisks(id)
 		}
 	}
 }
@@ -326,8 +343,8 @@ func (w *simCluster) hasQuorum(n *node) bool {
 		return !isMessage
 	})
 	part := w.part[n.id]
-	replicas := 2*len(w.members(part)) > len(w.quorumView(part).Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
-	return replicas && !behind && n.quorate
+	replicas := 2*len(w.members(part)) > int(w.quorumView(part).ExpectedVotes) || w.tieBreaker != nil && w.tieBreaker(part)
+	return replicas && !behind && len(n.lateViews) == 0 && n.quorate
 }
 
 // save completes a node's pending disk writes.
@@ -422,6 +439,8 @@ func (w *simCluster) randomAttrUpdate(node string) cib.AttrUpdate {
 func (w *simCluster) step(partitions bool) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	switch r := w.rng.IntN(1000); {
+	case r < 30:
+		w.receiveLateView(n)
 	case r < 500:
 		w.run(n, 1+w.rng.IntN(4))
 	case r < 800:
@@ -458,7 +477,11 @@ func (w *simCluster) step(partitions bool) {
 
 // healAndDrain repairs all faults and runs the nodes until they are idle.
 func (w *simCluster) healAndDrain() {
-	w.quiet = true
+	defer func(lossy bool) { w.lossy = lossy }(w.lossy)
+	w.quiet, w.lossy = true, false
+	for _, n := range w.nodes {
+		n.inbox, n.lateViews = append(n.inbox, n.lateViews...), nil
+	}
 	w.split(1)
 	for _, n := range w.nodes {
 		n.paused, n.diskFails = false, false
@@ -503,6 +526,9 @@ func (w *simCluster) check(seed uint64, partitions bool) {
 	if lost := w.lostWrites(); len(lost) > 0 && w.releases == nil {
 		w.t.Fatalf("seed %d: writes that were acknowledged with quorum are lost: %v", seed, lost)
 	}
+	if len(w.unstored) > 0 {
+		w.t.Fatalf("seed %d: writes were acknowledged with quorum on too few disks: %v", seed, w.unstored)
+	}
 	if partitions {
 		return
 	}
@@ -521,7 +547,9 @@ func (w *simCluster) lostWrites() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
-// checkCount verifies that increments apply at most once, and exactly once if acknowledged.
+// checkCount verifies that increments apply at most once, and exactly once if acknowledged. The exception
+// is the documented one: if a crashed node returns with a write that the others missed, its configuration may
+// replace theirs, and the remembered results are then dropped.
 func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries
@@ -536,7 +564,10 @@ func (w *simCluster) checkCount(seed uint64) {
 	if nv := document.ByID(w.nodes[0].core.Root(), "", "count"); nv != nil {
 		got, _ = strconv.Atoi(document.Get(nv, "value"))
 	}
-	if got < sure || got > len(w.counted) {
+	mayRepeat := w.missedWrite && slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return slices.Contains(n.log, "running configuration replaced by the newer one of a node that just started")
+	})
+	if got < sure || got > len(w.counted) && !mayRepeat {
 		w.t.Fatalf("seed %d: %d increments were sent and %d acknowledged, but the counter is %d", seed, len(w.counted), sure, got)
 	}
 }
@@ -551,7 +582,7 @@ func seedCount() uint64 {
 
 func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...protocol.Range) *simCluster {
 	w := newSimCluster(t, seed, n)
-	w.releases = releases
+	w.releases, w.lossy = releases, true
 	for _, nd := range w.nodes {
 		w.start(nd)
 	}

@@ -208,30 +208,3 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 		})
 	}
 }
-
-// A node with quorum but no majority acknowledges the revocation of a ticket. The node
-// loses power before the revocation reaches its disk. The ticket must stay revoked.
-func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
-	w := newRunningCluster(t, 2, nil)
-	first, second := w.nodes[0], w.nodes[1]
-	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }
-	ticket := func(granted string) {
-		data := []byte(`<tickets><ticket_state id="main" granted="` + granted + `"/></tickets>`)
-		w.request(first, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
-	}
-	ticket("true")
-	w.drain()
-	w.isolate(second)
-	w.drain()
-	ticket("false")
-	first.asked[first.next] = "revocation"
-	w.drain(first)
-	if !w.safe["revocation"] {
-		t.Fatal("the revocation was not acknowledged")
-	}
-	w.crash(first)
-	w.healAndDrain()
-	if isGranted(first.core) {
-		t.Error("the ticket is granted again")
-	}
-}

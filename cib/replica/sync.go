@@ -86,7 +86,8 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 		return st
 	}
 	st.Record, st.Configured, st.Own = c.record, isConfigured(c.root), c.ownAttrs()
-	st.InTerm = c.auth.established
+	st.InTerm, st.LostQuorum = c.auth.established, c.lostQuorum
+	st.HoldsTicket = len(c.grants) > 0 && c.auth.standing > standingNone && !c.lostQuorum
 	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
 	if c.mayResume() {
 		st.Resumed, st.ResumedAt = true, c.resume.Version
@@ -199,9 +200,26 @@ func (c *Core) checkSyncProgress() {
 			out, supportedBy = append(out, m), append(supportedBy, c.negotiated.supportedBy[m])
 		}
 	}
-	if len(out) > 0 {
+	if len(out) > 0 && !slices.Contains(out, c.self) {
 		c.notice(1, "meeting goes on without members that hang", "members", fmt.Sprint(out))
+		c.speakFor(supportedBy)
 		c.send(message{Kind: kindSkip, Tag: c.tag, Out: out, Speak: supportedBy})
+	}
+}
+
+// speakFor repeats this member's statement with a lower protocol version, if an unresponsive member needs
+// one. The negotiation considers only the versions that responsive members offer, and would otherwise
+// exclude that member.
+func (c *Core) speakFor(unresponsive []protocol.Range) {
+	st := c.sync.states[c.self]
+	offered := st.Max
+	for _, r := range unresponsive {
+		if includes(c.supported, r.Newest) {
+			st.Max = min(st.Max, int(r.Newest))
+		}
+	}
+	if st.Max < offered {
+		c.send(message{Kind: kindState, Tag: c.tag, St: &st})
 	}
 }
 

@@ -13,30 +13,11 @@ import (
 // acknowledgements that report what is on disk.
 const versionTerms = 5
 
-// A standing describes what kind of quorum a group has.
-type standing uint8
-
-const (
-	standingUnknown  standing = iota // no member has reported the ring yet
-	standingNone                     // the ring has no quorum
-	standingWeak                     // the ring has quorum, but some of its nodes have no replica in the group
-	standingQuorum                   // the ring has quorum and all its nodes are in the group: a minor term
-	standingMajority                 // the ring has quorum and the group is a majority of the voters: a major term
-)
-
-// ringReport is one member's view of the ring.
-type ringReport struct {
-	Quorate bool               `codec:"q,omitempty"`
-	Nodes   []messaging.NodeID `codec:"n"` // all configured nodes
-	Members []messaging.NodeID `codec:"m"` // the nodes that are in the ring
-	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
-}
-
 // quorumState holds the current group's [term] and its kind of quorum. It is
 // computed only from ordered messages, so all members agree on it after each message.
 type quorumState struct {
 	standing standing
-	nodes    []messaging.NodeID // the configured nodes
+	nodes    []messaging.NodeID // the configured nodes; see [unnamedNode]
 	term     term               // the proposed term, for standingQuorum and standingMajority
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
@@ -45,96 +26,37 @@ type quorumState struct {
 	// majority. It is kept while some nodes in the ring have no replica in the group,
 	// because a restarting node joins the ring before its replica joins the group.
 	minor term
-}
-
-// isDecided reports whether the group has either agreed on a [term] or found that
-// it cannot have one. Only then can writes be acknowledged.
-func (a *quorumState) isDecided() bool {
-	return a.established || a.standing == standingNone || a.standing == standingWeak
+	// stamped is set if the document has been stamped in this state and has not changed since.
+	stamped bool
 }
 
 // hasTerms reports whether the group's protocol version supports election terms.
 func (c *Core) hasTerms() bool { return c.negotiated.version >= versionTerms }
 
+// setQuorumState replaces the quorum state. A write is acknowledged only under the state in which it was
+// stamped, so the waiting writes need new stamps.
+func (c *Core) setQuorumState(next quorumState) {
+	c.auth, c.promiseAt = next, 0
+	c.requireNewStamps()
+}
+
 // resetQuorumState forgets the quorum state when a new group forms. The state remains
 // unknown until a member reports its view of the ring.
 func (c *Core) resetQuorumState() {
-	c.auth, c.promiseAt = quorumState{}, 0
+	c.leaveTerm()
 	if !c.watchesRing {
 		c.auth.standing = standingNone
 	}
 	c.reportRing()
 }
 
-// leaveTerm stops stamping writes with the current election [term]. It is called when this
+// leaveTerm stops stamping and acknowledging configuration writes. It is called when this
 // replica may have missed writes. Otherwise its write index could overtake that of the
 // members that left, and a merge could drop a write that they acknowledged. A new group
 // always forms after this call.
 func (c *Core) leaveTerm() {
-	c.auth, c.promiseAt = quorumState{}, 0
-}
-
-// onQuorumView handles a new quorum view.
-func (c *Core) onQuorumView(view messaging.QuorumView) {
-	report := ringReport{Quorate: view.Quorate, Seed: c.seed}
-	for _, n := range view.Nodes {
-		report.Nodes = append(report.Nodes, n.ID)
-		if n.Member {
-			report.Members = append(report.Members, n.ID)
-		}
-	}
-	c.ring = &report
-	if view.Ring.Seq > c.ringID.Seq {
-		c.ringID = view.Ring
-		c.checkpoint()
-	}
-	c.reportSeq = view.Ring.Seq
-	c.reportRing()
-}
-
-// reportRing sends this member's view of the ring to the group, unless the view is older
-// than the group. Sending a view that is newer than the group is harmless: the group will
-// have changed by the time the report arrives, so the members ignore the report.
-func (c *Core) reportRing() {
-	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.reportSeq >= c.ringID.Seq {
-		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
-	}
-}
-
-// onRingReport handles a member's view of the ring. It determines what kind of quorum the
-// group has, and proposes a term if the group is entitled to one.
-func (c *Core) onRingReport(report *ringReport) {
-	next := c.standingIn(report)
-	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
-		return
-	}
-	auth := quorumState{standing: next, nodes: report.Nodes}
-	if next == standingWeak {
-		auth.minor = c.auth.minor
-	}
-	c.auth, c.promiseAt = auth, 0
-	c.hadQuorum = next > standingNone
-	c.requireNewStamps()
-	switch next {
-	case standingMajority:
-		c.proposeTerm(term{Major: c.record.Promised.Major + 1}, report.Seed)
-	case standingQuorum:
-		c.proposeTerm(term{Major: c.record.Promised.Major, Minor: c.record.Promised.Minor + 1}, report.Seed)
-	}
-	c.answerCompletedWrites()
-}
-
-func (c *Core) standingIn(report *ringReport) standing {
-	present := nodesOf(c.members)
-	switch {
-	case !report.Quorate:
-		return standingNone
-	case c.isMajority(present, report.Nodes):
-		return standingMajority
-	case countIn(report.Members, present) == len(report.Members):
-		return standingQuorum
-	}
-	return standingWeak
+	c.reports = nil
+	c.setQuorumState(quorumState{})
 }
 
 // isMajority reports whether the present nodes are certain to have every write that a
@@ -150,7 +72,7 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
 		return !slices.Contains(c.presentVoters, id)
 	})
-	if len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters) {
+	if len(voters) == 0 || 2*countAmong(witnesses, voters) > len(voters) {
 		return true
 	}
 	// Most of the previous voters have lost their disks or were removed from the node list,
@@ -159,7 +81,7 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	// voters, or have written to the document since its last majority.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
-	return n == len(nodes) && (countIn(present, voters) == len(voters) || writtenSince)
+	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
 }
 
 // proposeTerm stores a proposed term on disk. No write is counted in that term until enough
@@ -210,7 +132,7 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 }
 
 func (c *Core) establishTerm() {
-	c.auth.established, c.promiseAt = true, 0
+	c.auth.established, c.promiseAt, c.lostQuorum = true, 0, false
 	c.record.Term = c.auth.term
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.Voter = c.auth.nodes, true
@@ -234,11 +156,14 @@ func (c *Core) disksNeeded() (wanted, least int) {
 	return min(len(c.members), n/2+1), min(len(c.members), (n+1)/2)
 }
 
-// stampWrite records that the configuration was written under the group's current term and
-// quorum state.
-func (c *Core) stampWrite() {
+// stampWrite records that a member has written the configuration, and with which term and standing.
+func (c *Core) stampWrite(origin messaging.MemberID) {
+	c.record.countChange(c.group)
+	s := c.standingOf(origin)
+	c.auth.stamped = s != standingNone && c.isDecided(s)
 	written := &c.record.Written
 	switch {
+	case !c.auth.stamped:
 	case c.auth.established && written.Term == c.auth.term:
 		written.Index++
 	case c.auth.established:
@@ -255,6 +180,18 @@ func (c *Core) stampWrite() {
 		}
 		written.Weak++
 	}
+}
+
+// stampUnchanged handles a configuration write that changed nothing, and reports whether it stamped the
+// document. Such a write is acknowledged because of an earlier change, which may have been made without
+// quorum. A major term protects the whole document in a merge, but otherwise only a stamp does.
+func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
+	s := c.standingOf(origin)
+	needed := !c.auth.stamped && (s == standingWeak || s == standingQuorum && c.auth.established)
+	if needed {
+		c.stampWrite(origin)
+	}
+	return needed
 }
 
 // claimsQuorum returns the Quorate flag that this member sends during a synchronization.
@@ -274,23 +211,4 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	// When a majority shrinks, the remaining members still have all its writes. An example
 	// is the survivor in a two-node cluster.
 	return isConfigured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
-}
-
-func nodesOf(members []messaging.MemberID) []messaging.NodeID {
-	nodes := make([]messaging.NodeID, len(members))
-	for i, m := range members {
-		nodes[i] = m.Node
-	}
-	return slices.Compact(nodes)
-}
-
-// countIn returns the number of nodes that are in both of its arguments.
-func countIn(list, set []messaging.NodeID) int {
-	n := 0
-	for _, id := range list {
-		if slices.Contains(set, id) {
-			n++
-		}
-	}
-	return n
 }

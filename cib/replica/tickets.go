@@ -4,13 +4,16 @@
 package replica
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/messaging"
 )
 
 // grants maps each granted ticket to a unique name for its current grant. The
@@ -40,16 +43,67 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
-// trackTickets records the ticket grants that a write created or revoked. It reports
-// whether the write revoked a grant.
-func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
+// denials counts the revocations of tickets for which the replicas knew of no grant, because they had lost
+// their status section. Another partition may still have a grant. The key names the ticket and the node
+// that made the revocation, so that two partitions never increment the same count. The map is never
+// modified once it is in use.
+type denials map[string]uint64
+
+// maxDenials bounds the number of keys in a denials map.
+const maxDenials = 1024
+
+// with returns the counts after another revocation of a ticket by a node.
+func (d denials) with(ticket string, node messaging.NodeID) denials {
+	key := fmt.Sprint(shortHash(ticket), ".", node)
+	return d.union(denials{key: d[key] + 1})
+}
+
+// union returns the higher count for each key.
+func (d denials) union(other denials) denials {
+	if len(other) == 0 {
+		return d
+	}
+	all := denials{}
+	maps.Copy(all, d)
+	for _, key := range slices.Sorted(maps.Keys(other)) {
+		if all[key] > 0 || len(all) < maxDenials {
+			all[key] = max(all[key], other[key])
+		}
+	}
+	return all
+}
+
+// exceed reports whether d has a revocation of the ticket that known lacks.
+func (d denials) exceed(known denials, ticket string) bool {
+	prefix := shortHash(ticket)
+	for key, n := range d {
+		if strings.HasPrefix(key, prefix) && n > known[key] {
+			return true
+		}
+	}
+	return false
+}
+
+// trackTickets records the ticket grants that a write created or revoked. The write is identified by its
+// origin and sequence number, because its position is ambiguous after a gap. It reports whether the write
+// revoked a ticket.
+func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq uint64) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false
 	}
-	next := c.grants.updatedFrom(c.root, shortHash(c.group, c.applied))
+	next := c.grants.updatedFrom(c.root, shortHash(c.group, origin, seq))
 	for _, id := range slices.Sorted(maps.Keys(c.grants)) {
 		if _, granted := next[id]; !granted {
 			c.record.revoke(c.grants[id])
+			revoked = true
+		}
+	}
+	for ticket := range document.Children(ticketsOf(c.root), "ticket_state") {
+		id := document.ID(ticket)
+		_, wasKnown := document.Lookup(document.ChildWith(ticketsOf(old), "ticket_state", "id", id), "granted")
+		state, known := document.Lookup(ticket, "granted")
+		if known && !wasKnown && !value.True(state) && c.hasTerms() && c.standingOf(origin) != standingNone {
+			c.record.Denied = c.record.Denied.with(id, origin.Node)
 			revoked = true
 		}
 	}
@@ -58,17 +112,29 @@ func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	return revoked
 }
 
-// revokeEndedGrants revokes a ticket in a merged document if any member knows that the ticket's
-// grant has ended. If the status section is outdated, it revokes all tickets. It reports
-// whether it changed root.
-func (c *Core) revokeEndedGrants(root *etree.Element, outdated bool) bool {
-	changed := false
+// isOutdated reports whether the cluster has continued without the member that supplies the status
+// section. The other members may have begun to revoke its tickets before they lost power. A later minor
+// term alone does not show this, because with two_node the member may have kept quorum too.
+func (c *Core) isOutdated(source statement) bool {
+	own := source.Record
+	if !source.Running || source.InTerm || own.ID != c.record.ID {
+		return false
+	}
+	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
+}
+
+// revokeEndedGrants revokes a ticket in a merged document if any member knows that the ticket's grant has
+// ended, or knows of a revocation that the source of the status section has not seen. If the status section
+// is outdated, it revokes all tickets. It reports whether it changed root.
+func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
+	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
-		grant, granted := c.grants[document.ID(ticket)]
-		if granted && (outdated || slices.Contains(c.record.Revoked, grant)) {
+		id := document.ID(ticket)
+		grant, granted := c.grants[id]
+		if granted && (outdated || slices.Contains(c.record.Revoked, grant) || c.record.Denied.exceed(source.Record.Denied, id)) {
 			document.Set(ticket, "granted", "false")
 			c.record.revoke(grant)
-			c.notice(1, "ticket revoked at a merge", "ticket", document.ID(ticket), "status_outdated", outdated)
+			c.notice(1, "ticket revoked at a merge", "ticket", id, "status_outdated", outdated)
 			changed = true
 		}
 	}

@@ -107,3 +107,25 @@ func TestIncompatibleNewNodesCannotEvictRunningMembers(t *testing.T) {
 		t.Errorf("node 1 is %s, 2 %s, 3 %s", r.cores[1].Mode(), r.cores[2].Mode(), r.cores[3].Mode())
 	}
 }
+
+func TestHangingMemberOfOlderReleaseIsNotExcluded(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	upgraded, hanging, joining := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.quiet = true
+	w.crash(joining)
+	w.crash(upgraded)
+	w.start(upgraded)
+	w.drain()
+	hanging.paused = true
+	w.start(joining)
+	for range 4 * skipAfter {
+		for _, n := range []*node{upgraded, joining} {
+			w.run(n, -1)
+			w.deliverNext(n)
+			w.handle(n, &Tick{})
+		}
+	}
+	if c := upgraded.core; c.Members() != 3 || c.negotiated.version != withoutTerms[0].Newest || !slices.Contains(upgraded.log, "meeting goes on without members that hang") {
+		t.Errorf("%d members use version %d: %v", c.Members(), c.negotiated.version, upgraded.log)
+	}
+}

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// This file simulates what the messaging layer does when the ring is disturbed.
+
+// post gives an event to a node. Quorum views come from a stream of their own, which may fall behind.
+func (w *simCluster) post(n *node, ev Event) {
+	if _, isView := ev.(*Quorum); isView && (len(n.lateViews) > 0 || w.lossy && w.rng.IntN(4) == 0) {
+		n.lateViews = append(n.lateViews, ev)
+		return
+	}
+	n.inbox = append(n.inbox, ev)
+}
+
+// receiveLateView lets a node receive its next quorum view. The stream may skip views that are outdated.
+func (w *simCluster) receiveLateView(n *node) {
+	if len(n.lateViews) > 0 {
+		next := w.rng.IntN(len(n.lateViews))
+		n.inbox, n.lateViews = append(n.inbox, n.lateViews[next]), n.lateViews[next+1:]
+	}
+}
+
+// stallRing makes each node of a partition lose quorum and regain it in the same ring, as when a stall
+// outlasts quorum.lease.
+func (w *simCluster) stallRing(part int) {
+	view := w.quorumView(part)
+	lost := view
+	lost.Quorate = false
+	for _, n := range w.peers(part) {
+		w.post(n, &Quorum{View: lost})
+		w.post(n, &Quorum{View: view})
+	}
+}
+
+// remaining returns the members of n's old group that are still with n.
+func (w *simCluster) remaining(n *node, group []messaging.MemberID) []*node {
+	return slices.DeleteFunc(w.peers(w.part[n.id]), func(p *node) bool { return !slices.Contains(group, p.member) })
+}
+
+// deliverAfterGap delivers the messages that a node sent in its old group, but only to the members that
+// stay in its partition.
+func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
+	stay := w.remaining(n, group)
+	for _, body := range w.sent[n.id] {
+		for _, p := range stay {
+			p.inbox = append(p.inbox, &Deliver{From: n.member, Body: w.mutated(body), Transitional: len(stay) < len(group)})
+		}
+	}
+	w.sent[n.id] = nil
+}
+
+// loseMessages makes a gap in the messages of each group that has lost members. From some point that no
+// remaining member has reached, the lost members' messages are missing and the others are transitional.
+func (w *simCluster) loseMessages(before map[messaging.NodeID][]messaging.MemberID) {
+	for _, n := range w.nodes {
+		if !w.lossy || n.core == nil {
+			continue
+		}
+		stay := w.remaining(n, before[n.id])
+		if stay[0] != n || len(stay) == len(before[n.id]) {
+			continue
+		}
+		unhandled := len(n.inbox)
+		for _, p := range stay {
+			unhandled = min(unhandled, p.trailingMessages())
+		}
+		count := w.rng.IntN(unhandled + 1)
+		for _, p := range stay {
+			w.openGap(p, count, stay)
+		}
+	}
+}
+
+// trailingMessages returns the number of messages at the end of the node's inbox.
+func (n *node) trailingMessages() int {
+	for i, ev := range slices.Backward(n.inbox) {
+		if _, isMessage := ev.(*Deliver); !isMessage {
+			return len(n.inbox) - 1 - i
+		}
+	}
+	return len(n.inbox)
+}
+
+// openGap keeps only those of a node's last count messages that one of the senders sent.
+func (w *simCluster) openGap(n *node, count int, senders []*node) {
+	tail := n.inbox[len(n.inbox)-count:]
+	n.inbox = slices.Clone(n.inbox[:len(n.inbox)-count])
+	for _, ev := range tail {
+		d, _ := ev.(*Deliver)
+		if slices.ContainsFunc(senders, func(p *node) bool { return p.member == d.From }) {
+			n.inbox = append(n.inbox, &Deliver{From: d.From, Body: d.Body, Transitional: true})
+		} else if m, _ := decodeMessage(d.Body); m.Kind == kindWrite {
+			w.missedWrite = true
+		}
+	}
+}
+
+// checkDisks notes a write that has just been acknowledged with quorum, if a majority could lack it.
+func (w *simCluster) checkDisks(id string) {
+	if !w.checksDisks {
+		return
+	}
+	disks := 0
+	for _, n := range w.nodes {
+		if has(n.disk, id) {
+			disks++
+		}
+	}
+	if 2*disks < len(w.nodes) {
+		w.unstored = append(w.unstored, id)
+	}
+}

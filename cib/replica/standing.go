@@ -1,0 +1,146 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A standing describes what kind of quorum a group has.
+type standing uint8
+
+const (
+	standingUnknown  standing = iota // no member has reported the ring yet
+	standingNone                     // the ring has no quorum
+	standingWeak                     // the ring has quorum, but some of its nodes have no replica in the group
+	standingQuorum                   // the ring has quorum and all its nodes are in the group: a minor term
+	standingMajority                 // the ring has quorum and the group is a majority of the voters: a major term
+)
+
+// ringReport is one member's view of the ring.
+type ringReport struct {
+	Seq     uint64             `codec:"r,omitempty"` // the ring's sequence number
+	Quorate bool               `codec:"q,omitempty"`
+	Nodes   []messaging.NodeID `codec:"n"` // all configured nodes; see [unnamedNode]
+	Members []messaging.NodeID `codec:"m"` // the nodes that are in the ring
+	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
+}
+
+// onQuorumView handles a new quorum view.
+func (c *Core) onQuorumView(view messaging.QuorumView) {
+	report := ringReport{Seq: view.Ring.Seq, Quorate: view.Quorate, Nodes: configuredNodes(view), Seed: c.seed}
+	for _, n := range view.Nodes {
+		if n.Member {
+			report.Members = append(report.Members, n.ID)
+		}
+	}
+	c.ring = &report
+	c.lostQuorum = c.lostQuorum || !view.Quorate
+	if view.Ring.Seq > c.ringID.Seq {
+		c.ringID = view.Ring
+		c.checkpoint()
+	}
+	c.reportRing()
+}
+
+// reportRing sends this member's view of the ring to the group, unless the view is older
+// than the group. Sending a view that is newer than the group is harmless: the group will
+// have changed by the time the report arrives, so the members ignore the report.
+func (c *Core) reportRing() {
+	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
+		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
+	}
+}
+
+// onRingReport handles a member's view of the ring. It determines what kind of quorum the
+// group has, and proposes a term if the group is entitled to one.
+func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
+	own := c.standingOf(c.self)
+	if c.reports == nil {
+		c.reports = map[messaging.MemberID]*ringReport{}
+	}
+	c.reports[from] = report
+	c.adoptReport(c.decisiveReport(report))
+	if now := c.standingOf(c.self); now != own {
+		c.hadQuorum = now > standingNone || now == standingUnknown && c.hadQuorum
+		c.requireNewStamps()
+	}
+	c.answerCompletedWrites()
+}
+
+// decisiveReport returns the report that determines the group's standing. Any member's report may be late,
+// so the order of arrival means nothing. The latest ring counts. Within it, a report of quorum counts,
+// because a member that has lost quorum affects only its own writes (see [Core.standingOf]). Among
+// different node lists, the longest is the safest.
+func (c *Core) decisiveReport(latest *ringReport) *ringReport {
+	var reports []*ringReport
+	for _, m := range c.members {
+		if r := c.reports[m]; r != nil {
+			reports = append(reports, r)
+		}
+	}
+	return slices.MaxFunc(append(reports, latest), func(a, b *ringReport) int {
+		return cmp.Or(cmp.Compare(a.Seq, b.Seq), compareBool(a.Quorate, b.Quorate), cmp.Compare(len(a.Nodes), len(b.Nodes)))
+	})
+}
+
+// adoptReport starts a new quorum state if the report changes the standing or the node list.
+func (c *Core) adoptReport(report *ringReport) {
+	next := c.standingIn(report)
+	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
+		return
+	}
+	auth := quorumState{standing: next, nodes: report.Nodes}
+	if next == standingWeak {
+		auth.minor = c.auth.minor
+	}
+	c.setQuorumState(auth)
+	switch next {
+	case standingMajority:
+		c.proposeTerm(term{Major: c.record.Promised.Major + 1}, report.Seed)
+	case standingQuorum:
+		c.proposeTerm(term{Major: c.record.Promised.Major, Minor: c.record.Promised.Minor + 1}, report.Seed)
+	}
+}
+
+func (c *Core) standingIn(report *ringReport) standing {
+	present := nodesOf(c.members)
+	switch {
+	case !report.Quorate:
+		return standingNone
+	case c.isMajority(present, report.Nodes):
+		return standingMajority
+	case countIn(report.Members, present) == len(report.Members):
+		return standingQuorum
+	}
+	return standingWeak
+}
+
+// standingOf returns the standing of a member's writes, on which all members agree. It is the group's
+// standing, except that only the member itself can declare that it has no quorum.
+func (c *Core) standingOf(m messaging.MemberID) standing {
+	switch report := c.reports[m]; {
+	case report != nil && !report.Quorate:
+		return standingNone
+	case c.auth.standing == standingNone && c.watchesRing:
+		return standingUnknown
+	}
+	return c.auth.standing
+}
+
+// isDecided reports whether a write with the given standing either gets a stamp or is known to get none.
+func (c *Core) isDecided(s standing) bool {
+	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
+}
+
+// mayAcknowledge reports whether this member may acknowledge configuration writes. After it has gained
+// quorum, it must wait until the group has received its report, and has stamped the waiting writes.
+func (c *Core) mayAcknowledge() bool {
+	s := c.standingOf(c.self)
+	gainedQuorum := s == standingNone && c.ring != nil && c.ring.Quorate
+	return c.mode == ModeReady && c.isDecided(s) && !gainedQuorum
+}

@@ -1,0 +1,109 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// A stall of the ring outlasts quorum.lease, so every node loses quorum and regains it in the
+// same ring. Node 3's cibd is slow: it reports the loss after the others have reported the
+// recovery, and hangs before it reports its own recovery. Nodes 1 and 2 have quorum and
+// store a write. After a power failure, node 3 starts first and is written to without quorum.
+func TestLateQuorumReportDoesNotLeaveWriteUnstamped(t *testing.T) {
+	withControl(t, "late report", func(t *testing.T, late bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		first, slow := w.nodes[0], w.nodes[2]
+		report := func(n *node, quorate bool) {
+			view := w.quorumView(0)
+			view.Quorate = quorate
+			w.handle(n, &Quorum{View: view})
+			w.drain()
+		}
+		if !late {
+			report(slow, false)
+		}
+		for _, quorate := range []bool{false, true} {
+			for _, n := range w.nodes[:2] {
+				report(n, quorate)
+			}
+		}
+		if late {
+			report(slow, false)
+		}
+		w.createResource(first)
+		id := first.asked[first.next]
+		slow.paused = true
+		for range 20 {
+			for _, n := range w.nodes[:2] {
+				w.run(n, -1)
+				w.deliverNext(n)
+				w.save(n)
+			}
+		}
+		if !w.safe[id] {
+			t.Fatal("the write was not acknowledged")
+		}
+
+		w.powerOff()
+		slow.paused = false
+		w.start(slow)
+		w.drain()
+		w.commit(slow, 2)
+		w.healAndDrain()
+		w.wantKeptIfAcknowledged(id)
+	})
+}
+
+// A node makes a change without quorum. It then gains quorum without a majority and acknowledges the same
+// request again, which changes nothing. The other nodes have a later major term, but no later write.
+func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
+	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
+	retry := write
+	retry.ID = "request"
+	for name, tc := range map[string]struct {
+		first, second cib.Request
+		weak, early   bool
+		want          bool
+	}{
+		"minor term":      {first: write, second: write, want: true},
+		"before the term": {first: write, second: write, early: true, want: true},
+		"weak standing":   {first: write, second: write, weak: true, want: true},
+		"retry":           {first: retry, second: retry, want: true},
+		"status only":     {first: write, second: cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='9']"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			alone := w.nodes[2]
+			w.isolate(alone)
+			w.drain()
+			w.request(alone, tc.first)
+			w.drain()
+			w.powerOff()
+			w.tieBreaker = func(int) bool { return true }
+			if tc.weak {
+				w.part[1] = w.part[alone.id]
+				w.boot(w.nodes[0])
+			}
+			w.start(alone)
+			if !tc.early {
+				w.drain()
+			}
+			alone.asked[alone.next+1] = "again"
+			w.request(alone, tc.second)
+			w.drain()
+			if !w.safe["again"] {
+				t.Fatal("the second request was not acknowledged")
+			}
+			w.powerOff()
+			w.healAndDrain()
+			if got := has(alone.core.Root(), "again"); got != tc.want {
+				t.Errorf("the change is in the merged document: %t", got)
+			}
+		})
+	}
+}

@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+func (w *simCluster) setTicket(n *node, granted bool) {
+	data := fmt.Appendf(nil, `<tickets><ticket_state id="main" granted="%t"/></tickets>`, granted)
+	w.request(n, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
+}
+
+// A two_node cluster splits, and node 1 fences node 2. Node 1 keeps quorum and the ticket
+// throughout. When node 2 returns, it joins the ring before its cibd starts.
+func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
+	for name, fault := range map[string]func(w *simCluster, survivor, fenced *node){
+		"control": func(w *simCluster, _, _ *node) { w.drain() },
+		"the survivor's disk is full during the split": func(w *simCluster, survivor, _ *node) {
+			survivor.diskFails = true
+			w.drain(survivor)
+			w.save(survivor)
+			w.drain(survivor)
+		},
+		"the other cibd restarts before the fencing": func(w *simCluster, _, fenced *node) {
+			w.drain()
+			w.kill(fenced)
+			w.start(fenced)
+			w.drain()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 2, nil)
+			w.quiet = true
+			w.tieBreaker = func(int) bool { return true }
+			survivor, fenced := w.nodes[0], w.nodes[1]
+			w.request(survivor, cib.Request{Op: cib.OpModify, Data: []byte(`<cib have-quorum="1"/>`)})
+			w.setTicket(survivor, true)
+			w.drain()
+			w.isolate(fenced)
+			fault(w, survivor, fenced)
+			w.crash(fenced)
+			w.part[fenced.id] = 0
+			w.boot(fenced)
+			w.drain(survivor)
+			if !isGranted(survivor.core) {
+				t.Fatal("the ticket is not granted before the merge")
+			}
+			w.start(fenced)
+			w.drain(survivor)
+			if !isGranted(survivor.core) {
+				t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(survivor.log, "ticket revoked at a merge"))
+			}
+		})
+	}
+}
+
+// Node 3 is cut off with a granted ticket. The majority revokes the ticket while its
+// disks are slow, and then loses power.
+func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
+	withControl(t, "slow disks", func(t *testing.T, slow bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		first := w.nodes[0]
+		var hanging []*node
+		if slow {
+			hanging = w.nodes[:2]
+		}
+		w.setTicket(first, true)
+		w.drain()
+		w.isolate(w.nodes[2])
+		w.drain(hanging...)
+		w.setTicket(first, false)
+		first.asked[first.next] = "revocation"
+		w.drain(hanging...)
+		w.crash(first)
+		w.crash(w.nodes[1])
+		w.split(1)
+		w.drain()
+		w.start(first)
+		w.drain()
+		if w.safe["revocation"] && isGranted(first.core) {
+			t.Error("the revocation was acknowledged with quorum, and the ticket is granted again with quorum")
+		}
+	})
+}
+
+// A node with quorum but no majority revokes a ticket, and loses power before the revocation reaches its
+// disk. Neither the revocation nor its repetition is acknowledged. The other node has lost quorum, so it
+// must not bring the ticket back.
+func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
+	w := newRunningCluster(t, 2, nil)
+	first, second := w.nodes[0], w.nodes[1]
+	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }
+	w.setTicket(first, true)
+	w.drain()
+	w.isolate(second)
+	w.drain()
+	for range 2 {
+		first.asked[first.next+1] = "revocation"
+		w.setTicket(first, false)
+		w.drain(first)
+	}
+	if isGranted(first.core) || w.acked["revocation"] {
+		t.Fatalf("granted: %t, acknowledged: %t", isGranted(first.core), w.acked["revocation"])
+	}
+	w.crash(first)
+	w.healAndDrain()
+	if isGranted(first.core) {
+		t.Error("the ticket is granted again")
+	}
+}
+
+// With two_node and wait_for_all disabled, node 2 boots twice while it is cut off, and has quorum each
+// time. It has a later minor term than node 1, and has lost the status section with the grant.
+func TestMergeWithFreshNodeEndsOnlyRevokedTickets(t *testing.T) {
+	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
+		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
+			w := newRunningCluster(t, 2, nil)
+			w.tieBreaker = func(int) bool { return true }
+			survivor, fresh := w.nodes[0], w.nodes[1]
+			reboot := func() {
+				w.crash(fresh)
+				w.start(fresh)
+				w.drain()
+			}
+			w.setTicket(survivor, true)
+			w.drain()
+			w.isolate(fresh)
+			reboot()
+			reboot()
+			if tc.revoked {
+				w.setTicket(fresh, false)
+				w.drain()
+			}
+			if tc.losesPower {
+				reboot()
+			}
+			w.healAndDrain()
+			if isGranted(survivor.core) == tc.revoked {
+				t.Errorf("granted: %t", isGranted(survivor.core))
+			}
+			w.setTicket(survivor, true)
+			w.drain()
+			reboot()
+			if !isGranted(survivor.core) {
+				t.Error("a later grant does not survive the next merge")
+			}
+		})
+	}
+}

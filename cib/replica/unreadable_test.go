@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+)
+
+// errorCounter counts the errors that replicas log, instead of ending the test.
+type errorCounter struct {
+	testing.TB
+	count int
+}
+
+func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
+
+// A status write declares a namespace prefix on the section, which the write does not copy.
+// An outdated node then joins.
+func TestOutdatedNodeSynchronizesAfterStatusWriteWithNamespace(t *testing.T) {
+	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		first, outdated := w.nodes[0], w.nodes[2]
+		w.crash(outdated)
+		w.drain()
+		w.commit(first, 1)
+		id := first.asked[first.next]
+		name := "note"
+		if prefixed {
+			name = "x:note"
+		}
+		data := fmt.Appendf(nil, `<status xmlns:x="urn:example"><node_state id="9" %s="a"/></status>`, name)
+		w.request(first, cib.Request{Op: cib.OpCreate, Section: "status", Data: data})
+		w.drain()
+
+		logged := &errorCounter{TB: t}
+		w.t = logged
+		w.start(outdated)
+		for range 200 {
+			for _, n := range w.nodes {
+				w.run(n, -1)
+				w.deliverNext(n)
+				w.save(n)
+			}
+		}
+		if !has(outdated.core.Root(), id) {
+			_, err := document.Parse(document.Compact(first.core.Root()))
+			t.Errorf("node 3 is %s without an acknowledged write, after %d logged errors: %v", outdated.core.Mode(), logged.count, err)
+		}
+	})
+}
+
+func TestSynchronizationDoesNotEndWithUnusableDocument(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	outdated := w.nodes[2]
+	w.crash(outdated)
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	w.t = &errorCounter{TB: t}
+	w.mutate = func(m *message) {
+		if m.Part != nil {
+			m.Part.Data = []byte("<")
+		}
+	}
+	w.start(outdated)
+	for range 50 {
+		for _, n := range w.nodes {
+			w.run(n, -1)
+			w.deliverNext(n)
+			if n == outdated && n.core.Mode() == ModeReady {
+				t.Fatal("the outdated node is ready")
+			}
+		}
+	}
+	w.t, w.mutate = t, nil
+	for range restartSyncAfter {
+		w.handle(outdated, &Tick{})
+	}
+	w.drain()
+	w.check(1, false)
+}
+
+func TestUnreadableWriteIsNotSentToOlderRelease(t *testing.T) {
+	w := newRunningCluster(t, 2, withoutTerms)
+	n := w.nodes[0]
+	for user, want := range map[string]bool{"alice": true, "alice\x1b": false} {
+		w.sent[n.id] = nil
+		req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="a" class="lsb" type="x"/>`)}
+		w.handle(n, &Write{ID: 99, Req: req, Meta: operation.Meta{User: user}})
+		if sent := len(w.sent[n.id]) > 0; sent != want {
+			t.Errorf("user %q: sent is %t", user, sent)
+		}
+	}
+}

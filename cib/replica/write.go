@@ -1,0 +1,117 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/messaging"
+)
+
+// An effect classifies an applied write by what must happen before it is acknowledged.
+type effect uint8
+
+const (
+	affectsStatus effect = iota // a majority must apply the write
+	needsStorage                // enough disks must also be up to date, for example with a ticket revocation
+	repeatsConfig               // a configuration write that changed nothing; see [Core.stampUnchanged]
+	changesConfig               // the document must also be stamped
+)
+
+// write applies a request to the document and publishes the change.
+func (c *Core) write(req cib.Request, meta operation.Meta) (operation.Outcome, error) {
+	out, err := c.writes.Next(c.root, req, meta)
+	if err == nil && out.Changed && !req.DryRun {
+		c.act(&Publish{Old: c.root, New: out.Root, Client: meta.Client, Op: req.Op})
+		c.root = out.Root
+	}
+	return out, err
+}
+
+// executeWrite applies a client's write, updates the record, and stores the result if necessary.
+func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, effect, error) {
+	old, req := c.root, cib.Request(*m.Req)
+	out, err := c.write(req, *m.Meta)
+	switch {
+	case err != nil:
+		return cib.Result{}, needsStorage, err // all releases remember a failure with Light unset
+	case c.root == old:
+		return out.Result, c.effectWithoutChange(m.Req), nil
+	}
+	revoked := c.trackTickets(old, from, m.Seq)
+	// A merge prefers a document that has received writes. The controllers' own writes are
+	// not counted, because every new DC repeats them.
+	if out.Config && !req.HeldOnly && c.hasTerms() {
+		c.stampWrite(from)
+		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
+		if raised && req.Op != cib.OpErase && req.Op != cib.OpUpgrade {
+			c.record.AdminEpoch = out.Result.Version.AdminEpoch
+		}
+	}
+	if out.Config || revoked {
+		c.persist()
+	}
+	switch {
+	case out.Config:
+		return out.Result, changesConfig, nil
+	case revoked && c.hasTerms():
+		return out.Result, needsStorage, nil
+	}
+	return out.Result, affectsStatus, nil
+}
+
+// effectWithoutChange classifies a write that changed nothing. Its reply may still have to wait for the
+// disks, because it may repeat a configuration change or a revocation that is not stored yet.
+func (c *Core) effectWithoutChange(req *sentRequest) effect {
+	if req.Section != "status" {
+		return effectOfRepetition(req)
+	}
+	if c.hasTerms() && (bytes.Contains(req.Data, []byte("<ticket")) || strings.Contains(req.XPath, "ticket")) {
+		return needsStorage
+	}
+	return affectsStatus
+}
+
+// effectOfRetry classifies a request that is answered with the remembered result.
+func (a *cachedResult) effectOfRetry(m *message) effect {
+	if a.Light || m.Kind != kindWrite {
+		return affectsStatus
+	}
+	return effectOfRepetition(m.Req)
+}
+
+// statusPath matches the XPath expressions that evidently select only within the status section.
+var statusPath = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^/+(cib/+)?(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)([/\[]|$)`)
+})
+
+// effectOfRepetition classifies a write that changed nothing and waits for the disks. It counts as a
+// configuration write unless it evidently says nothing about the configuration.
+func effectOfRepetition(req *sentRequest) effect {
+	if req.Section == "status" || req.DryRun || req.Op == cib.OpSync || req.XPath != "" && statusPath().MatchString(req.XPath) {
+		return needsStorage
+	}
+	return repeatsConfig
+}
+
+// checkReadable refuses a write whose result could not be parsed, if the group may have a member of an
+// older release. That member would apply the write, although the others refuse it.
+func (c *Core) checkReadable(m *message) error {
+	if c.hasTerms() || m.Kind != kindWrite {
+		return nil
+	}
+	req, meta := cib.Request(*m.Req), *m.Meta
+	req.DryRun, meta.KeepStatus = true, true
+	_, err := c.writes.Next(c.root, req, meta)
+	if e, ok := errors.AsType[*cib.Error](err); ok && e.Code == cib.CodeDataErr {
+		return err
+	}
+	return nil
+}
