@@ -92,16 +92,21 @@ func recordLimits() document.Limits {
 	return lim
 }
 
-// isReadable reports whether a record is within the parser's limits. A patchset can exceed them even if both
-// documents do not, because each change has a path with the IDs of all ancestors. A record that is shorter
-// than the limit for one value is within all limits.
+// isReadable reports whether a record is certain to be within the parser's limits. A patchset can exceed
+// them even if both documents do not, because it has several elements for each change, and a path with the
+// IDs of all ancestors. A record that is shorter than the limit for one value is within all limits.
 func isReadable(record []byte) bool {
-	if len(record) <= recordLimits().Value {
+	lim := recordLimits()
+	if len(record) <= lim.Value {
 		return true
 	}
-	body, _, _ := cutRecord(record)
-	_, err := decodeRecord(body)
-	return err == nil
+	for rest := range bytes.SplitSeq(record, []byte(` path="`)) {
+		if bytes.IndexByte(rest, '"') > lim.Value {
+			return false
+		}
+	}
+	elements := bytes.Count(record, []byte("<")) - bytes.Count(record, []byte("</"))
+	return len(record) <= lim.Size && elements <= lim.Elements
 }
 
 func decodeRecord(body []byte) (Change, error) {

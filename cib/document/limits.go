@@ -60,8 +60,8 @@ type Weight struct{ elements, size int }
 func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	visitSubtree(nil, root, func(above Trail, e *etree.Element) {
 		if err == nil {
-			w.add(above, e)
-			err = cmp.Or(lim.checkElement(len(above)+1, e), w.checkLimits(lim))
+			size := w.add(above, e)
+			err = cmp.Or(lim.checkElement(len(above)+1, size, e), w.checkLimits(lim))
 		}
 	})
 	return w, err
@@ -78,17 +78,20 @@ func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 		w.elements--
 		w.size -= formattedSize(len(above), e)
 	}, func(above Trail, e *etree.Element) {
-		w.add(above, e)
+		size := w.add(above, e)
 		if err == nil {
-			err = cmp.Or(lim.checkElement(len(above)+1, e), lim.checkStartTag(before, e))
+			err = cmp.Or(lim.checkElement(len(above)+1, size, e), lim.checkStartTag(before, e))
 		}
 	})
 	return w, cmp.Or(err, w.checkLimits(lim))
 }
 
-func (w *Weight) add(above Trail, e *etree.Element) {
+// add adds an element without its child elements, and returns its size.
+func (w *Weight) add(above Trail, e *etree.Element) int {
+	size := formattedSize(len(above), e)
 	w.elements++
-	w.size += formattedSize(len(above), e)
+	w.size += size
+	return size
 }
 
 // Length returns the length of the text that [AppendFormat] produces for an element at the given depth. It
@@ -135,29 +138,25 @@ func (w *Weight) checkLimits(lim Limits) error {
 	return nil
 }
 
-// checkElement checks the limits that apply to a single element. It measures values in their
-// escaped form, because that is the form that is written and later parsed. For example, a
-// '>' may take one byte in a request, but takes four bytes when written.
-func (lim Limits) checkElement(depth int, e *etree.Element) error {
-	for i := range e.Attr {
-		a := &e.Attr[i]
-		if len(a.Value) <= lim.Value/longestEscape {
-			continue
-		}
-		if n := escapedLen(a.Value, true); n > lim.Value {
-			return fmt.Errorf("document: attribute %s of %s has %d bytes, the limit is %d", a.Key, e.Tag, n, lim.Value)
-		}
-	}
-	if err := lim.checkTextLength(e); err != nil {
-		return err
-	}
+// checkElement checks the limits that apply to a single element, whose formatted size is given.
+func (lim Limits) checkElement(depth, size int, e *etree.Element) error {
 	switch {
 	case depth > lim.Depth:
 		return fmt.Errorf("document: elements nest deeper than %d", lim.Depth)
 	case len(e.Attr) > lim.Attrs:
 		return fmt.Errorf("document: element %s has more than %d attributes", e.Tag, lim.Attrs)
+	case size <= lim.Value:
+		return nil
 	}
-	return nil
+	// Measure values in their escaped form, because that is the form that is written and later parsed.
+	// For example, a '>' may take one byte in a request, but takes four bytes when written.
+	for i := range e.Attr {
+		a := &e.Attr[i]
+		if n := escapedLen(a.Value, true); n > lim.Value {
+			return fmt.Errorf("document: attribute %s of %s has %d bytes, the limit is %d", a.Key, e.Tag, n, lim.Value)
+		}
+	}
+	return lim.checkTextLength(e)
 }
 
 // checkTextLength checks the length of an element's text. It adds up adjacent text nodes, which result from

@@ -188,9 +188,6 @@ func escapedLen(s string, attr bool) int {
 	return n
 }
 
-// longestEscape is the length of the longest escape sequence.
-const longestEscape = len("&quot;")
-
 // escape returns the escape sequence for a character, or "" if it needs none.
 func escape(c byte, attr bool) string {
 	switch c {
