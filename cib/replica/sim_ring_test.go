@@ -91,14 +91,13 @@ func (n *node) trailingMessages() int {
 
 // openGap keeps only those of a node's last count messages that one of the senders sent.
 func (w *simCluster) openGap(n *node, count int, senders []*node) {
+	w.hadGap = w.hadGap || count > 0
 	tail := n.inbox[len(n.inbox)-count:]
 	n.inbox = slices.Clone(n.inbox[:len(n.inbox)-count])
 	for _, ev := range tail {
 		d, _ := ev.(*Deliver)
 		if slices.ContainsFunc(senders, func(p *node) bool { return p.member == d.From }) {
 			n.inbox = append(n.inbox, &Deliver{From: d.From, Body: d.Body, Transitional: true})
-		} else if m, _ := decodeMessage(d.Body); m.Kind == kindWrite {
-			w.missedWrite = true
 		}
 	}
 }

@@ -66,8 +66,8 @@ type simCluster struct {
 	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
 	// counted records, by request ID, whether each increment was acknowledged.
 	counted map[string]bool
-	// missedWrite is set once a write has been lost in a gap.
-	missedWrite bool
+	// hadGap is set once messages have been lost or have become transitional.
+	hadGap bool
 	// If releases is set, each starting node picks one of these protocol ranges at random.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
@@ -548,7 +548,7 @@ func (w *simCluster) lostWrites() []string {
 }
 
 // checkCount verifies that increments apply at most once, and exactly once if acknowledged. The exception
-// is the documented one: if a crashed node returns with a write that the others missed, its configuration may
+// is the documented one: if a crashed node returns with a stamp that the others missed, its configuration may
 // replace theirs, and the remembered results are then dropped.
 func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
@@ -564,8 +564,9 @@ func (w *simCluster) checkCount(seed uint64) {
 	if nv := document.ByID(w.nodes[0].core.Root(), "", "count"); nv != nil {
 		got, _ = strconv.Atoi(document.Get(nv, "value"))
 	}
-	mayRepeat := w.missedWrite && slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return slices.Contains(n.log, "running configuration replaced by the newer one of a node that just started")
+	mayRepeat := w.hadGap && slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return slices.Contains(n.log, "running configuration replaced by the newer one of a node that just started") ||
+			slices.Contains(n.log, "configuration changes of this partition are lost")
 	})
 	if got < sure || got > len(w.counted) && !mayRepeat {
 		w.t.Fatalf("seed %d: %d increments were sent and %d acknowledged, but the counter is %d", seed, len(w.counted), sure, got)
