@@ -74,7 +74,8 @@ type membership struct {
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
 	hadQuorum     bool                               // this member's writes had quorum the last time that their standing was known
-	lostQuorum    bool                               // see [statement.LostQuorum]
+	fresh         freshness
+	lostQuorum    bool // see [statement.LostQuorum]
 }
 
 // ringState is what a replica knows about the ring.
@@ -182,6 +183,7 @@ func (c *Core) tick() {
 	if c.mode != ModeReady {
 		return
 	}
+	c.checkOutdatedTimeout()
 	c.compareWhenQuiet()
 	if len(c.waits) > 0 && !c.waits[0].enough {
 		if c.stale == c.waits[0].seq {

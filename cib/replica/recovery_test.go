@@ -244,7 +244,7 @@ func TestSurvivorKeepsCIBWhenFencedPeerRejoins(t *testing.T) {
 	}
 }
 
-func TestMergePrefersAcknowledgedWrite(t *testing.T) {
+func TestMergePrefersLaterWeakWrite(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()
@@ -255,10 +255,11 @@ func TestMergePrefersAcknowledgedWrite(t *testing.T) {
 	w.boot(second)
 	w.start(first)
 	w.drain()
-	w.commit(first, 1)
+	w.createResource(first)
+	w.drain()
 	w.healAndDrain()
 	if !has(second.core.Root(), first.asked[first.next]) {
-		t.Error("the acknowledged write is lost")
+		t.Error("the later write is lost")
 	}
 }
 

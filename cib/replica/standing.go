@@ -40,6 +40,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	}
 	c.ring = &report
 	c.lostQuorum = c.lostQuorum || !view.Quorate
+	c.fresh.upToDate = c.fresh.upToDate && view.Quorate
 	if view.Ring.Seq > c.ringID.Seq {
 		c.ringID = view.Ring
 		c.checkpoint()
@@ -142,5 +143,5 @@ func (c *Core) isDecided(s standing) bool {
 func (c *Core) mayAcknowledge() bool {
 	s := c.standingOf(c.self)
 	gainedQuorum := s == standingNone && c.ring != nil && c.ring.Quorate
-	return c.mode == ModeReady && c.isDecided(s) && !gainedQuorum
+	return c.mode == ModeReady && c.isDecided(s) && !gainedQuorum && !c.mayBeOutdated()
 }

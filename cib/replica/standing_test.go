@@ -96,8 +96,9 @@ func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
 			alone.asked[alone.next+1] = "again"
 			w.request(alone, tc.second)
 			w.drain()
-			if !w.safe["again"] {
-				t.Fatal("the second request was not acknowledged")
+			// A weak replica that may be outdated stamps the write, but does not acknowledge it.
+			if got := w.safe["again"]; got == tc.weak {
+				t.Fatalf("the second request was acknowledged: %t", got)
 			}
 			w.powerOff()
 			w.healAndDrain()
