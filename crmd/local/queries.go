@@ -67,14 +67,14 @@ func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray
 
 // isStray reports whether a stray resource is still configured and has no
 // operation result yet.
-func (l *Node) isStray(id string) bool {
+func (l *machine) isStray(id string) bool {
 	r := l.history.Resource(id)
 	unprobed := r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active()
 	return unprobed && (l.primitive(id) != nil || l.inBundle(id))
 }
 
 // inBundle reports whether id names one of the resources that a bundle creates, such as a container.
-func (l *Node) inBundle(id string) bool {
+func (l *machine) inBundle(id string) bool {
 	for bundle := range document.Children(document.Section(l.Root, "resources"), "bundle") {
 		if strings.HasPrefix(id, document.ID(bundle)+"-") {
 			c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
@@ -85,7 +85,7 @@ func (l *Node) inBundle(id string) bool {
 }
 
 // primitive returns the configuration of a resource, or nil if the resource is not configured.
-func (l *Node) primitive(rsc string) *etree.Element {
+func (l *machine) primitive(rsc string) *etree.Element {
 	base, _, _ := strings.Cut(rsc, ":")
 	resources := document.Section(l.Root, "resources")
 	if resources == nil {

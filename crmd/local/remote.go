@@ -17,9 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
@@ -49,6 +47,7 @@ type remote struct {
 	shutsDown bool           // the remote daemon has asked to shut down
 	live      bool           // a session is open
 	shown     bool           // the node's state has been written to the CIB
+	strays    []string       // resources that may be active although the last snapshot had no result for them
 	held      []lrmd.Result  // connection results that are held back until the node's state is in the CIB
 	waiting   []*wire.Invoke // actions that wait for the first snapshot
 }
@@ -103,6 +102,9 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 		return false
 	}
 	runs, r := !history.Failed(res, 0), l.remotes[op.Resource]
+	if !runs && op.Action == "start" {
+		l.noteFailedConnect(op.Resource)
+	}
 	switch asked := l.lastRequested[op.Resource]; {
 	case op.Interval > 0:
 		if runs {
@@ -168,7 +170,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			return
 		}
 	}
-	r.live = true
+	r.live, r.strays = true, snap.Strays
 	r.onSnapshot(snap)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
@@ -182,116 +184,6 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 		r.invoke(m)
 	}
 	r.waiting = nil
-}
-
-// writeRemoteState writes the state of a remote node to the CIB, and then records that the
-// node's connection is running.
-func (l *Node) writeRemoteState(r *remote) {
-	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
-		// The node entry survives a loss of the status section, and tells the scheduler that resources may
-		// run on the remote node.
-		nodes := document.New("nodes")
-		document.Add(nodes, "node", "id", r.name, "uname", r.name, "type", "remote")
-		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
-	}
-	whole := true
-	l.ownWrite(statusUpdate(view.RemoteState(r.name, "in_ccm", "true", "absent", "false")),
-		func(_ cib.Version, err error) { whole = err == nil })
-	r.writeHistory(func(_ cib.Version, err error) {
-		if !whole || err != nil {
-			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
-			return
-		}
-		held := r.held
-		r.shown, r.held = true, nil
-		for _, res := range held {
-			l.record(res)
-		}
-		// Clear node_fenced last. While the connection's start is pending, the scheduler still sees the
-		// earlier failure and would fence the node again.
-		if !r.leaving {
-			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
-		}
-	})
-}
-
-// compareRemotes rewrites the state of each remote node that is out of date in the CIB.
-func (l *Node) compareRemotes() {
-	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
-		r, state := l.remotes[name], l.NodeState(name)
-		switch {
-		case !r.live:
-		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
-			history.Same(document.Child(state, "lrm"), r.history.LRM()):
-		case len(r.held) == 0 && l.heldElsewhere(r):
-			// After a partition, two cluster nodes may both claim the connection until one
-			// of them notices that it is no longer connected.
-			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
-		default:
-			l.writeRemoteState(r)
-		}
-	}
-}
-
-func (l *Node) heldElsewhere(r *remote) bool {
-	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
-}
-
-func (l *Node) erase(r *remote, part string) {
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
-}
-
-// detachBeforeAction detaches from a remote node before the connection stops or moves. This
-// node's writes about the remote node then all reach the CIB before the next connection
-// holder writes.
-func (l *Node) detachBeforeAction(name, action string) {
-	r := l.remotes[name]
-	switch {
-	case r == nil:
-	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
-		l.releaseRemote(name, "its connection moves")
-	case action == "stop":
-		l.detach(r, "its connection stops")
-		delete(l.remotes, name)
-		state := view.RemoteState(name, "in_ccm", "false")
-		drained := l.Seen.Attr(name, "shutdown") != ""
-		idle := r.ready && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
-		if idle && (drained || r.shutsDown) {
-			document.Set(state, "absent", "true")
-		}
-		if idle && drained {
-			l.failBundleContainer(r)
-		}
-		l.ownWrite(statusUpdate(state), nil)
-		l.erase(r, "transient_attributes")
-		l.Tell(alerts.NodeEvent(name, 0, "lost"))
-	}
-}
-
-// failBundleContainer records a failure of a bundle's container when the remote daemon in it
-// shuts down, because the container exits with the daemon. Otherwise the container's monitor
-// might notice only a minute later. Meanwhile, one node after another would fail to connect and
-// be banned, until no node was allowed to connect to the recovered container.
-func (l *Node) failBundleContainer(r *remote) {
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-	if err != nil {
-		return
-	}
-	conn := c.FindResource(r.name, status.MatchExact)
-	if conn == nil || conn.Launcher == nil || !conn.Launcher.Is(status.ReplicaContainer) {
-		return
-	}
-	hosts := []*machine{l.machine}
-	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
-		hosts = append(hosts, l.remotes[name].machine)
-	}
-	for _, m := range hosts {
-		if box := m.history.Resource(conn.Launcher.ID); box != nil && box.Active() {
-			res := history.MadeUpFailure(box.ID, box.Agent, box.Given, m.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
-			res.ExitReason = "the container was stopped outside the cluster"
-			m.record(res)
-		}
-	}
 }
 
 // releaseRemote stops managing a remote node without changing that node's state, so that another

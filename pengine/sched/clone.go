@@ -184,7 +184,7 @@ func (c clone) addToGraph() {
 
 func (c clone) createProbe(n *node) bool {
 	r := c.rsc
-	if r.Is(status.ExclusiveProbes) {
+	if r.Is(status.ExclusiveProbes) && !r.isReportedBy(n) {
 		if a := r.allowed.get(n); a == nil || a.probe != status.ProbeExclusive {
 			r.allowed[n.Index] = nil
 			return false

@@ -3,7 +3,11 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 // This file decides when a guest node counts as down. One of three conditions must hold:
 // the guest's container was stopped, the container's host was fenced, or the container
@@ -161,7 +165,7 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 		if r.knownOn(guest) || r.cannotRunInGuest() || r.InBundle() || r.s.c.IsRecordedStopped(r.Resource, guest) {
 			continue
 		}
-		if a := r.allowed.get(guest); a == nil || a.probe == status.ProbeNever {
+		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !r.isReportedBy(guest) {
 			continue
 		}
 		if len(r.ActiveOn) == 0 {
@@ -174,24 +178,27 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 	return actions
 }
 
-// reconnectsAllNodes reports whether the graph starts the connection of every node marked
-// [status.Node.Reconnecting]. For a guest node, the graph must also leave the container
-// running.
-func (s *scheduler) reconnectsAllNodes() bool {
+// nodesNotReconnected returns the names of the nodes that are marked [status.Node.Reconnecting],
+// but whose connection the graph does not start or whose container it shuts down.
+func (s *scheduler) nodesNotReconnected() []string {
+	var names []string
 	for _, n := range s.nodes {
 		if !n.Reconnecting {
 			continue
 		}
 		conn := s.of[n.Connection]
-		if start := conn.latestAction("", taskStart, nil); start == nil || !start.is(inGraph) {
-			return false
-		}
-		if conn.launcher == nil {
-			continue
-		}
-		if stop := conn.launcher.latestAction("", taskStop, nil); stop != nil && !stop.is(optional) {
-			return false
+		start := conn.latestAction("", taskStart, nil)
+		if start == nil || !start.is(inGraph) || conn.launcher != nil && conn.launcher.isInterrupted() {
+			names = append(names, n.Name)
 		}
 	}
-	return true
+	return names
+}
+
+// isInterrupted reports whether the graph stops a resource. The stop that cleans up the source of a
+// live migration does not count.
+func (r *rsc) isInterrupted() bool {
+	return slices.ContainsFunc(r.findTask(taskStop, nil, false), func(stop *action) bool {
+		return !stop.is(optional) && !stop.is(migratable) && !stop.is(migrationAbort)
+	})
 }

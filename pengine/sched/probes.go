@@ -14,7 +14,7 @@ import (
 // scheduleActions creates the actions that bring each resource to its assigned node and role.
 func (s *scheduler) scheduleActions() {
 	s.checkParams()
-	if s.c.Options.StartupProbes {
+	if s.c.Options.StartupProbes || slices.ContainsFunc(s.nodes, func(n *node) bool { return len(n.Unprobed) > 0 }) {
 		s.scheduleProbes()
 	}
 	if s.c.Options.StopRemovedResources {
@@ -91,9 +91,15 @@ func (r *rsc) isExcludedFromRemote(n *node) bool {
 		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil)
 }
 
-// isDiscoverable reports whether the configuration lets a primitive be probed on a node.
+// isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
+// unless the node has reported that the resource may be active there.
 func (r *rsc) isDiscoverable(n *node) bool {
-	if !r.s.c.Options.StartupProbes || r.launcher != nil && !r.Is(status.IsConnection) || r.Is(status.Removed) {
+	switch {
+	case r.launcher != nil && !r.Is(status.IsConnection), r.Is(status.Removed):
+		return false
+	case r.isReportedBy(n):
+		return true
+	case !r.s.c.Options.StartupProbes:
 		return false
 	}
 	exclusive := r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
@@ -105,6 +111,13 @@ func (r *rsc) isDiscoverable(n *node) bool {
 	default:
 		return a.probe != status.ProbeNever
 	}
+}
+
+// isReportedBy reports whether a remote or guest node has listed the resource, or a part of it, as
+// possibly active.
+func (r *rsc) isReportedBy(n *node) bool {
+	return len(n.Unprobed) > 0 &&
+		slices.ContainsFunc(r.primitives(), func(k *rsc) bool { return slices.Contains(n.Unprobed, k.PrintableID()) })
 }
 
 // checkGuestProbe reports whether the resource can be probed on a guest node. If it cannot,

@@ -49,17 +49,19 @@ type Result struct {
 // Schedule computes the transition that brings the cluster to its configured state.
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
-	s, err := runStages(in, set)
-	if err == nil && !s.reconnectsAllNodes() {
-		// The graph does not reconnect every disconnected remote or guest node. Schedule
-		// again, and this time treat such nodes as lost.
-		set.NoReconnect = true
-		s, err = runStages(in, set)
+	for {
+		s, err := runStages(in, set)
+		if err != nil {
+			return nil, err
+		}
+		lost := s.nodesNotReconnected()
+		if len(lost) == 0 {
+			return s.result(), nil
+		}
+		// Schedule again, and this time treat these nodes as lost. The loop ends because each
+		// round names other nodes.
+		set.NoReconnect = append(set.NoReconnect, lost...)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return s.result(), nil
 }
 
 func runStages(in Input, set status.Settings) (*scheduler, error) {

@@ -32,7 +32,6 @@ type Cluster struct {
 	HaveRemoteNodes bool
 	EnableUnfencing bool
 	Sanitized       bool // private parameters were removed, so compare secure digests
-	noReconnect     bool // see Settings.NoReconnect
 	Options         Options
 	DC              *Node
 	Nodes           []*Node     // sorted by name
@@ -54,6 +53,7 @@ type Cluster struct {
 	rscDefaults, opDefaults *etree.Element
 	resourcesXML            *etree.Element
 	statusXML               *etree.Element
+	noReconnect             []string // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
 	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource
@@ -140,9 +140,9 @@ type Settings struct {
 	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
-	// If NoReconnect is set, a disconnected remote or guest node counts as lost even if the cluster
-	// could reconnect to it.
-	NoReconnect bool
+	// NoReconnect names the remote and guest nodes that count as lost while they are disconnected,
+	// even if the cluster could reconnect to them.
+	NoReconnect []string
 }
 
 // Unpack parses a CIB without modifying it. The caller must not modify the status section while the

@@ -4,32 +4,34 @@
 package status
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/transition/graph"
+	"github.com/quorate/quorate/internal/value"
 )
+
+// CleanDisconnectAttr is an attribute of a guest's node_state. It is true if the guest's connection
+// was working when it was stopped, and no attempt to connect has ended since.
+const CleanDisconnectAttr = "clean_disconnect"
 
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
 // treating it as lost. The connection must have stopped without a failure, and the guest's
-// container must still be running. This happens if the guest's remote daemon restarts in
-// maintenance mode, because the host then stops the connection without a request from the DC.
+// container must still be running. This happens during a live migration of the container, and if
+// the guest's remote daemon restarts in maintenance mode.
 func (c *Cluster) canReconnect(n *Node) bool {
-	if c.noReconnect || !n.IsGuest() || n.RemoteFenced || n.RemoteReset {
+	if !n.IsGuest() || n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
 		return false
 	}
 	conn, container := n.Connection, n.Connection.Launcher
 	if conn.Role != RoleStopped || conn.Is(Failed) || !conn.Is(Managed) {
 		return false
 	}
-	if container.Role != RoleStarted || container.Is(Failed) || len(container.ActiveOn) != 1 {
+	isLost := func(host *Node) bool { return !host.Online || host.Unclean }
+	if container.Is(Failed) || len(container.ActiveOn) == 0 || slices.ContainsFunc(container.ActiveOn, isLost) {
 		return false
 	}
-	host := container.ActiveOn[0]
-	ops, _, stop := SortedHistory(c.History(host.Name, conn.ID))
-	if !host.Online || host.Unclean || stop < 0 || document.Get(ops[stop], SequenceAttr) == "" {
-		return false
-	}
-	key, err := graph.ParseKey(document.Get(ops[stop], "transition-key"))
-	return err == nil && key.TransitionID == -1 && n.hasActiveHistory(c)
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	return value.True(document.Get(state, CleanDisconnectAttr)) && n.hasActiveHistory(c)
 }
 
 // markReconnecting makes the cluster reconnect to remote nodes that still run resources although
@@ -37,7 +39,7 @@ func (c *Cluster) canReconnect(n *Node) bool {
 // fencing, the scheduler would otherwise ignore such a node's history and start the node's
 // resources a second time. A node is not marked if its connection has already failed to start.
 func (c *Cluster) markReconnecting() {
-	if c.noReconnect || c.Options.FencingEnabled {
+	if c.Options.FencingEnabled {
 		return
 	}
 	for _, n := range c.Nodes {
@@ -45,7 +47,7 @@ func (c *Cluster) markReconnecting() {
 		if !n.IsRemote() || conn == nil || n.unpacked || !n.RemoteTracked || n.RemoteAbsent {
 			continue
 		}
-		if conn.Role != RoleStopped || conn.Any(Failed|ConnectFailed) || !conn.Is(Managed) {
+		if conn.Role != RoleStopped || conn.Any(Failed|ConnectFailed) || !conn.Is(Managed) || slices.Contains(c.noReconnect, n.Name) {
 			continue
 		}
 		state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)

@@ -11,6 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
+// UnprobedAttr is an attribute of a remote or guest node's node_state. It lists, separated by spaces, the
+// resources that may have been active without any history when the node was last connected or disconnected.
+const UnprobedAttr = "unprobed"
+
 // AwaitsConnection reports whether a remote node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -103,7 +104,10 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
-		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && value.True(document.Get(e, "in_ccm"))
+		if !n.RemoteFenced && !n.RemoteAbsent {
+			n.Unprobed = strings.Fields(document.Get(e, UnprobedAttr))
+		}
+		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (value.True(document.Get(e, "in_ccm")) || len(n.Unprobed) > 0)
 		return
 	}
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)

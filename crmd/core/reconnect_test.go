@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// withControl runs a scenario without and with its decisive ingredient.
+func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, decisive bool)) {
+	t.Helper()
+	t.Run("control", func(t *testing.T) { scenario(t, false) })
+	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
+}
+
+// announceShutdown makes the daemon of a remote or guest node ask to shut down. The machine keeps running.
+func announceShutdown(r *simNode) {
+	s := r.far.session
+	s.by.deliverLater("remote", 0, step.RemoteLeaves{On: s.on})
+}
+
+const vmMigrates = `<nvpair id="vm-a" name="allow-migrate" value="true"/><nvpair id="vm-n"`
+
+// migrateGuest begins a live migration of the guest "inner". The given operation takes five seconds, and
+// migrateGuest returns while it is running.
+func (c *cluster) migrateGuest(rsc, action string) {
+	inner := c.remote("inner")
+	source := inner.far.host
+	target := c.nodes[(source.i+1)%3]
+	c.slow[rsc+" "+action] = 5 * time.Second
+	var follow func()
+	follow = func() { // The simulated agent does not move the guest itself.
+		if source.lrm.active["vm"] {
+			c.after(time.Millisecond, follow)
+		} else if inner.up {
+			inner.far.host = target
+		}
+	}
+	follow()
+	begun := "Initiating " + action + " operation " + rsc + "_"
+	before := c.countLogged(begun)
+	c.modify("constraints", `<rsc_location id="move" rsc="vm" node="`+target.name+`" score="INFINITY"/>`)
+	c.waitFor(begun, time.Minute, func() bool { return c.countLogged(begun) > before })
+	c.runFor(time.Second)
+}
+
+func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
+	for _, phase := range []string{"inner stop", "vm migrate_to", "vm migrate_from", "vm stop", "inner start"} {
+		withControl(t, "a change during "+phase, func(t *testing.T, changes bool) {
+			c := withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates)
+			rsc, action, _ := strings.Cut(phase, " ")
+			if c.migrateGuest(rsc, action); changes {
+				c.setMeta("r2", "comment", "unrelated")
+			}
+			c.runFor(time.Minute)
+			if n := c.remote("inner").gen; n != 0 || !c.isPlacedOnRemotes() || c.countLogged("stopped r1") > 0 {
+				c.fatalf("the healthy guest was switched off %d times, or r1 was stopped", n)
+			}
+		})
+	}
+}
+
+func TestGuestSurvivesARefreshAfterADaemonRestartDuringMaintenance(t *testing.T) {
+	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
+		c := withEditedRemotes(t)
+		inner := c.remote("inner")
+		c.setClusterOption("maintenance-mode", "true")
+		announceShutdown(inner)
+		if c.runFor(10 * time.Second); refreshes {
+			c.cleanUp(crmd.CleanupRequest{})
+		}
+		c.runFor(10 * time.Second)
+		c.setClusterOption("maintenance-mode", "false")
+		if c.runFor(time.Minute); inner.gen != 0 || !c.isPlacedOnRemotes() {
+			c.fatalf("the healthy guest was switched off %d times", inner.gen)
+		}
+	})
+}

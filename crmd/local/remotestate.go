@@ -1,0 +1,165 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/alerts"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file writes the node_state of a remote node while this node holds the connection, and when it
+// disconnects.
+
+// writeRemoteState writes the state of a remote node to the CIB, and then records that the
+// node's connection is running.
+func (l *Node) writeRemoteState(r *remote) {
+	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
+		// The node entry survives a loss of the status section, and tells the scheduler that resources may
+		// run on the remote node.
+		nodes := document.New("nodes")
+		document.Add(nodes, "node", "id", r.name, "uname", r.name, "type", "remote")
+		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
+	}
+	whole := true
+	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false",
+		status.CleanDisconnectAttr, "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
+	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
+	r.writeHistory(func(_ cib.Version, err error) {
+		if !whole || err != nil {
+			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+			return
+		}
+		held := r.held
+		r.shown, r.held = true, nil
+		for _, res := range held {
+			l.record(res)
+		}
+		// Clear node_fenced last. While the connection's start is pending, the scheduler still sees the
+		// earlier failure and would fence the node again.
+		if !r.leaving {
+			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
+		}
+	})
+}
+
+// compareRemotes rewrites the state of each remote node that is out of date in the CIB.
+func (l *Node) compareRemotes() {
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		r, state := l.remotes[name], l.NodeState(name)
+		switch {
+		case !r.live:
+		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
+			history.Same(document.Child(state, "lrm"), r.history.LRM()):
+		case len(r.held) == 0 && l.heldElsewhere(r):
+			// After a partition, two cluster nodes may both claim the connection until one
+			// of them notices that it is no longer connected.
+			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
+		default:
+			l.writeRemoteState(r)
+		}
+	}
+}
+
+func (l *Node) heldElsewhere(r *remote) bool {
+	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
+}
+
+func (l *Node) erase(r *remote, part string) {
+	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
+}
+
+// detachBeforeAction detaches from a remote node before the connection stops or moves. This
+// node's writes about the remote node then all reach the CIB before the next connection
+// holder writes.
+func (l *Node) detachBeforeAction(name, action string) {
+	r := l.remotes[name]
+	switch {
+	case r == nil:
+	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
+		l.releaseRemote(name, "its connection moves")
+	case action == "stop":
+		l.disconnect(r)
+	}
+}
+
+// disconnect detaches from a remote node whose connection stops, and records how the node was left.
+func (l *Node) disconnect(r *remote) {
+	clean := !r.leaving && l.keepsRemoteOnline(r.name)
+	l.detach(r, "its connection stops")
+	delete(l.remotes, r.name)
+	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean))
+	unprobed := l.unprobedOn(r)
+	if r.ready {
+		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
+	}
+	drained := l.Seen.Attr(r.name, "shutdown") != ""
+	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
+	if idle && (drained || r.shutsDown) {
+		document.Set(state, "absent", "true")
+	}
+	if idle && drained {
+		l.failBundleContainer(r)
+	}
+	l.ownWrite(statusUpdate(state), nil)
+	l.erase(r, "transient_attributes")
+	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
+}
+
+// unprobedOn returns the sorted names of the configured resources that may be active on a remote node
+// although its history does not say so. A refresh erases the history, and so does the end of a connection.
+func (l *Node) unprobedOn(r *remote) []string {
+	names := slices.Clone(r.strays)
+	for _, rsc := range r.history.Unconfirmed() {
+		names = append(names, rsc.ID)
+	}
+	names = slices.DeleteFunc(names, func(id string) bool { return !r.isStray(id) })
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// noteFailedConnect records that a guest which was disconnected cleanly could not be connected
+// again. The guest then counts as lost.
+func (l *Node) noteFailedConnect(name string) {
+	if document.Get(l.NodeState(name), status.CleanDisconnectAttr) == "true" {
+		l.ownWrite(statusUpdate(view.RemoteState(name, status.CleanDisconnectAttr, "false")), nil)
+	}
+}
+
+// failBundleContainer records a failure of a bundle's container when the remote daemon in it
+// shuts down, because the container exits with the daemon. Otherwise the container's monitor
+// might notice only a minute later. Meanwhile, one node after another would fail to connect and
+// be banned, until no node was allowed to connect to the recovered container.
+func (l *Node) failBundleContainer(r *remote) {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return
+	}
+	conn := c.FindResource(r.name, status.MatchExact)
+	if conn == nil || conn.Launcher == nil || !conn.Launcher.Is(status.ReplicaContainer) {
+		return
+	}
+	hosts := []*machine{l.machine}
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		hosts = append(hosts, l.remotes[name].machine)
+	}
+	for _, m := range hosts {
+		if box := m.history.Resource(conn.Launcher.ID); box != nil && box.Active() {
+			res := history.MadeUpFailure(box.ID, box.Agent, box.Given, m.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
+			res.ExitReason = "the container was stopped outside the cluster"
+			m.record(res)
+		}
+	}
+}
