@@ -95,7 +95,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 	why := ""
 	for _, rsc := range list {
 		forget := m.forgetResource
-		if m.keepsRemoteOnline(rsc) {
+		if m.keepsRemoteOnline(rsc) || m.keepsRemovedGuestKnown(rsc) {
 			forget = m.forgetFailure
 		}
 		forget(rsc, func(v cib.Version, err error) {
@@ -144,6 +144,29 @@ func (l *machine) keepsRemoteOnline(rsc string) bool {
 			return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc
 		})
 	})
+}
+
+// keepsRemovedGuestKnown reports whether a resource is the removed connection or container of a guest
+// that still runs resources. No probe would restore such a history, so the scheduler would forget the
+// guest. A failed stop does not count, because deleting its record confirms that the resource is down.
+func (l *machine) keepsRemovedGuestKnown(rsc string) bool {
+	r := l.history.Resource(rsc)
+	if r == nil || document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
+		return false
+	}
+	isPart := func(guest string) bool {
+		conn := l.history.Resource(guest)
+		return conn != nil && conn.Container() != "" && (rsc == guest || rsc == conn.Container()) && l.Runs(guest)
+	}
+	if !slices.ContainsFunc(l.Remotes(), isPart) {
+		return false
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return false
+	}
+	found := c.FindResource(rsc, status.MatchExact)
+	return found != nil && found.Is(status.Removed)
 }
 
 func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {

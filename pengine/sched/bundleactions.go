@@ -139,5 +139,12 @@ func (b bundleVariant) changes() []Change {
 			}
 		}
 	}
+	if b.bundle.child != nil {
+		for _, k := range b.bundle.child.children {
+			if k.Is(status.Removed) {
+				out = append(out, k.v.changes()...)
+			}
+		}
+	}
 	return out
 }

@@ -90,6 +90,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.probeBeforeDisconnecting,
 		s.probeBeforePromoting,
 		s.awaitRelatedProbes,
+		s.keepRemovedNodesKnown,
 		s.makeGraph,
 	} {
 		if in.Canceled != nil {

@@ -90,14 +90,16 @@ func (b *Bundle) activeNode(r *Resource) (node *Node, all, clean int) {
 	return node, all, clean
 }
 
-// instanceOn returns the clone instance that runs on the guest node n, or nil.
+// instanceOn returns the clone instance that gets the operation history of node n. If n is not the
+// guest node of a replica, for example because that replica was removed, the result is a new
+// instance that is marked as removed. It belongs to the clone, so the clone's orderings apply to it.
 func (b *Bundle) instanceOn(n *Node) *Resource {
 	for _, rep := range b.Replicas {
 		if rep.Node == n {
 			return rep.Child
 		}
 	}
-	return nil
+	return b.Child.Cluster.addInstance(b.Child)
 }
 
 // HasNode reports whether n is the guest node of one of the bundle's replicas.

@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A remote or guest node that was removed from the configuration is known only from the history of its
+// connection. Likewise, only the history of a removed container shows how to fence its guest. If
+// either history were deleted too early, the next transition would ignore the node and start its
+// resources elsewhere.
+//
+// Pacemaker deletes these histories as soon as the connection or container has stopped. For
+// compatibility, so does the scheduler for a CIB that comes from Pacemaker.
+
+// keepRemovedNodesKnown delays the deletion of a removed node's connection and container from the
+// history until nothing can run on that node.
+func (s *scheduler) keepRemovedNodesKnown() {
+	for _, n := range s.nodes {
+		if n.Connection == nil || !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
+			continue
+		}
+		conn := s.of[n.Connection]
+		deletions := conn.findTask(taskDelete, nil, false)
+		if l := conn.launcher; l != nil && l.Is(status.Removed) {
+			deletions = slices.Concat(deletions, l.findTask(taskDelete, nil, false))
+		}
+		steps, complete := s.actionsEmptying(n)
+		for _, deletion := range deletions {
+			if !complete {
+				deletion.set(optional)
+				continue
+			}
+			for _, step := range steps {
+				order(step, deletion, relOrdered|relGuestAllowed)
+			}
+		}
+	}
+}
+
+// actionsEmptying returns the actions after which nothing runs on a remote or guest node. The second
+// result is false if the graph lacks some of these actions.
+func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
+	for _, r := range n.Running {
+		stops := s.of[r].findTask(taskStop, n, true)
+		if len(stops) == 0 {
+			return nil, false
+		}
+		steps = append(steps, stops...)
+	}
+	for _, a := range s.actions {
+		stopsContainer := n.IsGuest() && a.task == taskStop && a.rsc == s.of[n.Connection.Launcher]
+		if !a.is(optional) && (stopsContainer || a.task == taskFence && a.node == n) {
+			steps = append(steps, a)
+		}
+	}
+	return steps, !slices.ContainsFunc(steps, func(a *action) bool { return !a.belongsInGraph() })
+}
