@@ -43,6 +43,8 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 		return presenceLost
 	case r.Clean():
 		return presenceDown
+	case r.Vanished() && expected != "down":
+		return presenceLost // The CIB must keep saying so after a loss of the status section.
 	case !missing || s.Now.Mono < since+s.Options.Duration("dc-deadtime"):
 		return presenceActual
 	}
