@@ -133,7 +133,7 @@ func (l *machine) invokeOp(op lrmd.Op) {
 			op.Agent = i.Agent
 		}
 	}
-	if l.on != 0 && isActivating(op.Action) {
+	if l.on != 0 && isActivating(op.Action) || l.migratesToRemote(op) {
 		l.recordThenExecute(op)
 		return
 	}
@@ -141,18 +141,34 @@ func (l *machine) invokeOp(op lrmd.Op) {
 	l.execute(op)
 }
 
-var errNoQuorum = errors.New("the node that holds the connection has lost quorum")
+// migratesToRemote reports whether op moves a running resource to a remote or guest node.
+func (l *machine) migratesToRemote(op lrmd.Op) bool {
+	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
+}
+
+// checkRecordIsShared returns an error if another partition could take over without having seen
+// what this node has just written to the CIB.
+func (l *machine) checkRecordIsShared() error {
+	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
+		return errors.New("this partition has no quorum, so nothing may become active on a remote node")
+	}
+	if rival := l.UnfencedRival(); rival != "" {
+		return fmt.Errorf("%s has to be fenced before anything becomes active on a remote node", rival)
+	}
+	return nil
+}
 
 // recordThenExecute runs an operation on a remote node only after the CIB has its pending record.
 // Otherwise this node could die after sending a start but before recording it. Fencing
 // this node does not stop the remote node, so the resource would keep running there while
-// the cluster started it on a second node.
+// the cluster started it on a second node. The same would happen if the record reached only
+// a partition that is about to be fenced.
 func (l *machine) recordThenExecute(op lrmd.Op) {
 	l.prepare(op)
 	run := l.prepareExecute(op)
 	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
-		if err == nil && l.lacksQuorum() {
-			err = errNoQuorum
+		if err == nil {
+			err = l.checkRecordIsShared()
 		}
 		switch {
 		case l.answers[run.Token] == nil: // the connection has ended

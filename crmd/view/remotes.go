@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 )
 
@@ -61,6 +62,21 @@ func (c *Cluster) Holders(remote string) []*peer.Node {
 	return slices.DeleteFunc(c.Peers.All(), func(n *peer.Node) bool {
 		return !n.Online() || !history.Runs(history.Last(c.HistoryOf(n.UUID(), remote)))
 	})
+}
+
+// UnfencedRival returns the name of a node that has vanished and may fence this partition and take over its
+// remote nodes, or "" if there is none. As with [Cluster.Rival], that requires two_node or
+// no-quorum-policy=ignore. Without fencing the result is always "", because no wait would end.
+func (c *Cluster) UnfencedRival() string {
+	if c.Rival() == "" || !c.Options.Bool("stonith-enabled") {
+		return ""
+	}
+	for _, n := range c.Peers.All() {
+		if r := c.Record(n); r.Vanished() || r.Is(nodes.Lost) {
+			return n.Name
+		}
+	}
+	return ""
 }
 
 // HistoryOf returns the lrm_resource element of a resource on a node, or nil.

@@ -77,6 +77,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.applyHealth,
 		s.unpackConstraints,
 		s.applyNodeCriteria,
+		s.freezeRemoteNodes,
 		s.internalConstraints,
 		s.checkHistory,
 		s.assignResources,
