@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -126,24 +125,6 @@ func (l *Node) OnFail(f *wire.Fail) {
 	m.calls++
 	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
-}
-
-// keepsRemoteOnline reports whether a resource keeps a remote or guest node online. That is true
-// for a connection or container that runs here without a failure. If the resource's
-// history were deleted, the remote or guest node would count as lost and be fenced.
-func (l *machine) keepsRemoteOnline(rsc string) bool {
-	r := l.history.Resource(rsc)
-	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
-		return false
-	}
-	if failure := r.Records[rsc+"_last_failure_0"]; failure != nil && status.NewerOp(failure, r.Last()) > 0 {
-		return false
-	}
-	return r.Agent.IsConnection() || slices.ContainsFunc(l.Remotes(), func(guest string) bool {
-		return slices.ContainsFunc(l.Holders(guest), func(n *peer.Node) bool {
-			return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc
-		})
-	})
 }
 
 // keepsRemovedGuestKnown reports whether a resource is the removed connection or container of a guest

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -126,4 +127,22 @@ func (l *machine) possiblyActive() []*history.Resource {
 func (l *machine) isActive(rsc string) bool {
 	r := l.history.Resource(rsc)
 	return r != nil && r.Active()
+}
+
+// keepsRemoteOnline reports whether a resource keeps a remote or guest node online. That is true
+// for a connection or container that runs here without a failure. If the resource's
+// history were deleted, the remote or guest node would count as lost and be fenced.
+func (l *machine) keepsRemoteOnline(rsc string) bool {
+	r := l.history.Resource(rsc)
+	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
+		return false
+	}
+	if failure := r.Records[rsc+"_last_failure_0"]; failure != nil && status.NewerOp(failure, r.Last()) > 0 {
+		return false
+	}
+	return r.Agent.IsConnection() || slices.ContainsFunc(l.Remotes(), func(guest string) bool {
+		return slices.ContainsFunc(l.Holders(guest), func(n *peer.Node) bool {
+			return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc
+		})
+	})
 }

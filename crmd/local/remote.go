@@ -186,6 +186,23 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
+// detachBeforeAction detaches from a remote node before the connection stops or moves. This
+// node's writes about the remote node then all reach the CIB before the next connection
+// holder writes.
+func (l *Node) detachBeforeAction(name, action string) {
+	r := l.remotes[name]
+	switch {
+	case r == nil:
+	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
+		l.releaseRemote(name, "its connection moves")
+	case action == "stop":
+		clean := !r.leaving && l.keepsRemoteOnline(name)
+		l.detach(r, "its connection stops")
+		delete(l.remotes, name)
+		l.writeDisconnected(r, clean)
+	}
+}
+
 // releaseRemote stops managing a remote node without changing that node's state, so that another
 // cluster node can take over.
 func (l *Node) releaseRemote(name, why string) {

@@ -81,25 +81,9 @@ func (l *Node) erase(r *remote, part string) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// detachBeforeAction detaches from a remote node before the connection stops or moves. This
-// node's writes about the remote node then all reach the CIB before the next connection
-// holder writes.
-func (l *Node) detachBeforeAction(name, action string) {
-	r := l.remotes[name]
-	switch {
-	case r == nil:
-	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
-		l.releaseRemote(name, "its connection moves")
-	case action == "stop":
-		l.disconnect(r)
-	}
-}
-
-// disconnect detaches from a remote node whose connection stops, and records how the node was left.
-func (l *Node) disconnect(r *remote) {
-	clean := !r.leaving && l.keepsRemoteOnline(r.name)
-	l.detach(r, "its connection stops")
-	delete(l.remotes, r.name)
+// writeDisconnected records how a remote node was left. The argument clean is true if its connection
+// was still working.
+func (l *Node) writeDisconnected(r *remote, clean bool) {
 	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean))
 	unprobed := l.unprobedOn(r)
 	if r.ready {
