@@ -48,6 +48,9 @@ func (h *entry) checkExpiry() bool {
 			clear = "reconnect interval is set"
 		}
 	}
+	if !expired && isLast && h.isFailureOfFormerHolder() {
+		expired, clear = true, "another node holds the connection"
+	}
 	if !expired && isLast && h.paramsChanged() {
 		clear = "resource parameters have changed"
 	}

@@ -6,6 +6,8 @@ package status
 import (
 	"slices"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -66,4 +68,27 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 		}
 	}
 	return false
+}
+
+// isFailureOfFormerHolder reports whether the entry is a failed monitor of a remote connection
+// that this node has since stopped, and that another member now holds without a failure. An
+// isolated node records such a failure, and brings it along when it rejoins. The failure says
+// nothing about the remote node, but with a reconnect_interval it would get that node fenced.
+func (h *entry) isFailureOfFormerHolder() bool {
+	c, r := h.c, h.r
+	if r.ReconnectMS == 0 || h.intervalMS == 0 || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, h.n) {
+		return false
+	}
+	return slices.ContainsFunc(c.Nodes, func(n *Node) bool {
+		return n.Online && !n.Unclean && c.holdsConnection(n, r)
+	})
+}
+
+// holdsConnection reports whether a node has started a connection, and every operation since
+// then has succeeded.
+func (c *Cluster) holdsConnection(n *Node, r *Resource) bool {
+	ops, start, stop := SortedHistory(c.History(n.Name, r.ID))
+	return start > stop && !slices.ContainsFunc(ops[start:], func(op *etree.Element) bool {
+		return document.Get(op, "op-status") != "0" || document.Get(op, "rc-code") != "0"
+	})
 }
