@@ -56,8 +56,8 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	if !c.hasEnded() {
 		c.joinGroupIfReady()
 		c.node.Proceed()
-		if c.dc != nil && !c.node.Leaving() {
-			c.dc.Proceed()
+		if c.dc != nil {
+			c.proceedAsDC()
 		}
 	}
 	return v.Take()

@@ -34,9 +34,36 @@ func (c *Core) beginRound(round string) {
 	if v.DC == (messaging.MemberID{}) || !slices.Contains(v.Members, v.DC) {
 		v.Input(fsa.InElection, "members joined and there is no DC")
 	}
+	c.awaitVotes()
+}
+
+// awaitVotes casts this controller's vote if the round lacks it, and sets the deadline of the round.
+// It must be called whenever the election becomes undecided, so that no round waits forever.
+func (c *Core) awaitVotes() {
+	v := c.view
+	if slices.Contains(v.Election.Missing(), v.Member) {
+		v.Send(&wire.Message{Vote: c.ownVote()})
+	}
+	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
+}
+
+// shrinkRound removes the members that have left from the election. If the DC is among them, the
+// round needs every vote again, including those that came too late for a forced decision.
+func (c *Core) shrinkRound() {
+	e := c.view.Election
+	wasDecided := e.Decided()
+	e.Shrink(c.view.Members)
+	c.decide()
+	if wasDecided && !e.Decided() {
+		c.awaitVotes()
+	}
+}
+
+func (c *Core) ownVote() *wire.Vote {
+	v := c.view
 	vote := &wire.Vote{
-		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
-		BootID: v.Cfg.BootID,
+		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
+		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID,
 	}
 	// The election prefers the controller with the longest uptime. A node that should not be the
 	// DC therefore reports no uptime, which controllers of every release understand.
@@ -44,11 +71,12 @@ func (c *Core) beginRound(round string) {
 	case "":
 	case reasonRecentOutage:
 		vote.Uptime, vote.DC = 0, false
+	case reasonLeaving:
+		vote.Uptime, vote.DC = -2, false
 	default:
 		vote.Uptime, vote.DC = -1, false
 	}
-	v.Send(&wire.Message{Vote: vote})
-	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
+	return vote
 }
 
 func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
@@ -68,9 +96,9 @@ func (c *Core) onElectionTimeout() {
 	if len(missing) == 0 || v.Election.Decided() {
 		return
 	}
-	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
+	c.awaitVotes()
 	if slices.Contains(missing, v.Member) {
-		return // This node's own vote is the one that is missing.
+		return // A controller whose vote is counted will ask for the decision.
 	}
 	v.Log(step.Warn, "some controllers have not voted; deciding the election without them", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
@@ -123,12 +151,18 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 // has ended. Such a node still ranks above nodes that have a current problem.
 const reasonRecentOutage = "one of its daemons was unusable recently"
 
+// reasonLeaving is the reason that a node gives while it leaves or stops its resources on its own.
+// Such a node would do none of the DC's work, so it ranks below all others.
+const reasonLeaving = "it is leaving the cluster"
+
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
 func (c *Core) unfitReason() string {
 	v := c.view
 	switch {
 	case c.node.Fenced():
 		return "it was fenced"
+	case c.node.Leaving():
+		return reasonLeaving
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
 		// While a fencing is in progress, the DC keeps its role unless one of its daemons is
 		// unusable. A new DC that has just joined would not know of the fencing, and would fence
@@ -159,6 +193,18 @@ func (c *Core) handOver() {
 		c.daemons.handOverAt = v.Now.Mono + handoverInterval
 		v.Log(step.Warn, "handing over the dc role", "why", why)
 		v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
+	}
+}
+
+// proceedAsDC does the DC's work. A node that is stopping its resources on its own does none, and
+// keeps trying to hand over the role instead.
+func (c *Core) proceedAsDC() {
+	switch {
+	case !c.node.Leaving():
+		c.dc.Proceed()
+	case !c.node.Left():
+		c.handingOver = c.handingOver && c.view.Now.Mono < c.daemons.handOverAt
+		c.handOver()
 	}
 }
 

@@ -70,9 +70,8 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		v.Fences.Outdate("") // The new members may have been in the same partition as a fencing target.
 		c.beginRound(roundName(cc))
 	} else {
-		v.Election.Shrink(cc.Members)
+		c.shrinkRound()
 	}
-	c.decide()
 	c.reviewReports()
 	if c.dc != nil {
 		c.dc.SyncNodeStates()

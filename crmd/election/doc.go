@@ -8,7 +8,8 @@
 // member then multicasts one vote that names the round. Once all votes have arrived, every member decides from the
 // same votes at the same point of the message order. An existing DC keeps its role. If there are two DCs or none,
 // the best candidate wins. When members only leave, the votes of the round remain valid, so all members know the
-// successor of a lost DC without exchanging a message.
+// successor of a lost DC without exchanging a message. The exception is a round that was forced: it lacks a vote, so
+// the late member has to vote again, or the round has to be forced again.
 //
 // Candidates are ranked by the lowest feature set, then the longest uptime, then the name that sorts first
 // (ignoring case), and finally the lowest node ID.

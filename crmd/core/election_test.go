@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// The election is forced without the votes of both other members, so no vote is left when the DC goes.
+func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
+	c := formedCluster(t, 1, fencedConfig())
+	old := c.dc()
+	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return m.Vote != nil && from != old }
+	c.send(old, &wire.Message{NewRound: &wire.NewRound{Round: "forced"}})
+	c.runFor(10 * time.Second)
+	c.dropMessage = nil
+	c.crash(old.i)
+	c.waitFor("a new DC", 1500*time.Millisecond, func() bool { return c.dc() != nil })
+}
+
+func TestElectionEndsAlthoughAllFirstVotesAreLost(t *testing.T) {
+	c := formedCluster(t, 2, fencedConfig())
+	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool { return m.Vote != nil }
+	c.send(c.dc(), &wire.Message{NewRound: &wire.NewRound{Round: "lost"}})
+	c.runFor(time.Second)
+	c.dropMessage = nil
+	c.waitFor("a decision", 3*time.Second, c.nodes[0].core.view.Election.Decided)
+}
