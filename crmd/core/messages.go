@@ -72,6 +72,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		}
 		if m.JoinConfirm != nil {
 			c.view.Record(n).Joined(c.view.Now.Mono)
+			c.view.Record(n).Apply(nodes.JoinConfirmed, c.view.Now.Mono)
 		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -158,7 +157,7 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 	if v, ok := parseVersion(msg.Version); ok {
 		j.writer.requireVersion(v)
 	}
-	j.registering[from] = msg.JoinID
+	j.recorded[from], j.registering[from] = msg.JoinID, msg.JoinID
 	j.register(n, msg.Shutdown, func(err error) {
 		if j.registering[from] == msg.JoinID {
 			delete(j.registering, from)
@@ -186,7 +185,7 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 
 func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	j.round.Confirm(from, msg.JoinID)
-	delete(j.waived, from)
+	delete(j.late, from)
 	j.Log(step.Info, "node joined", "node", n.Name, "join_id", msg.JoinID)
 	if msg.Shutdown && j.Seen.Attr(n.UUID(), "shutdown") == "" {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Value: strconv.FormatInt(j.Now.Wall.Unix(), 10)}, nil)
@@ -222,41 +221,6 @@ func (j *joins) advanceState() {
 		j.Input(fsa.InFinalized, "all members have confirmed")
 		j.transitions.schedule("join completed")
 	}
-}
-
-// onJoinTimeout stops waiting for the members that have not answered.
-func (j *joins) onJoinTimeout() {
-	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {
-		name := ""
-		if n := j.Peers.ByMember(m); n != nil {
-			if j.admitWithReportedHistory(m, n) {
-				continue
-			}
-			name = n.Name
-			j.Record(n).Missing = nodes.MarkAt(j.Now.Mono)
-		}
-		j.Log(step.Warn, "continuing without a member that has not joined in time", "node", name, "phase", j.round.Phase(m).String())
-		j.waived[m] = true
-	}
-	j.states.syncNodeStates()
-	j.advanceState()
-}
-
-// admitWithReportedHistory admits a member that has reported its operation history but has not
-// written it to the CIB in time. The DC writes the history on the member's behalf. If the member
-// runs no resources, the DC can safely go on without the member, so admitWithReportedHistory
-// does nothing and returns false.
-func (j *joins) admitWithReportedHistory(m messaging.MemberID, n *peer.Node) bool {
-	report := j.takeReport(m)
-	if report == nil || j.round.Phase(m) != join.Finalized || !showsActivity(report) {
-		return false
-	}
-	j.writeReportedHistory(n, report)
-	written := *report
-	written.Written = true
-	j.onJoinConfirm(m, n, &written)
-	j.unwritten[m] = report // The member's own confirmation may still come.
-	return true
 }
 
 // rejoinAll makes all members join again after the CIB was replaced, because the new CIB may

@@ -5,10 +5,12 @@ package dc
 
 import (
 	"slices"
+	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
@@ -26,12 +28,28 @@ type joins struct {
 	writer      joinWriter
 
 	round       *join.Round
-	waived      map[messaging.MemberID]bool              // members that the DC no longer waits for
+	late        map[messaging.MemberID]lateMember        // members that have not joined in time
 	features    map[messaging.MemberID]string            // the feature set of each member
 	speaks      map[messaging.MemberID]wire.Speaks       // the wire versions of each member
+	recorded    map[messaging.MemberID]int               // the join IDs in which the members' histories reached the CIB
 	registering map[messaging.MemberID]int               // the join IDs of members that are being written to the CIB
 	unwritten   map[messaging.MemberID]*wire.JoinConfirm // the histories that members were asked to write
 	onOffer     func()                                   // called after new members were invited
+}
+
+// A lateState says how the DC treats a member that has not joined in time.
+type lateState int
+
+const (
+	lateAwaited lateState = iota // the DC still waits for the member
+	lateKnown                    // the DC knows what the member runs, and goes on without it
+	lateFailed                   // the member has missed its deadline, so the scheduler fences it
+)
+
+// A lateMember is the DC's record of a member that has not joined in time.
+type lateMember struct {
+	state    lateState
+	deadline time.Duration
 }
 
 // joinStates is what [joins] needs from the node states.
@@ -63,9 +81,10 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 	return &joins{
 		Cluster:     c,
 		round:       join.New(0),
-		waived:      map[messaging.MemberID]bool{},
+		late:        map[messaging.MemberID]lateMember{},
 		features:    map[messaging.MemberID]string{},
 		speaks:      map[messaging.MemberID]wire.Speaks{},
+		recorded:    map[messaging.MemberID]int{},
 		registering: map[messaging.MemberID]int{},
 		unwritten:   map[messaging.MemberID]*wire.JoinConfirm{},
 		onOffer:     onOffer,
@@ -94,7 +113,7 @@ func (j *joins) pendingJoins(phases ...join.Phase) []messaging.MemberID {
 	var list []messaging.MemberID
 	for _, p := range phases {
 		for _, m := range j.round.In(p) {
-			if n := j.Peers.ByMember(m); !j.waived[m] && (n == nil || !j.Record(n).Is(nodes.Unconfirmed)) {
+			if n := j.Peers.ByMember(m); !j.isWaived(m) && (n == nil || !j.Record(n).Is(nodes.Unconfirmed)) {
 				list = append(list, m)
 			}
 		}
@@ -112,11 +131,32 @@ func (j *joins) allOffered() bool {
 	return true
 }
 
-// phase returns how far a member has come in its join.
-func (j *joins) phase(m messaging.MemberID) join.Phase { return j.round.Phase(m) }
+// phase returns how far a member has come in its join. A member that has missed its deadline counts
+// as refused, although it may still complete the join.
+func (j *joins) phase(m messaging.MemberID) join.Phase {
+	if j.hasFailedToJoin(m) {
+		return join.Nacked
+	}
+	return j.round.Phase(m)
+}
 
-// isWaived reports whether the DC has stopped waiting for a member to join.
-func (j *joins) isWaived(m messaging.MemberID) bool { return j.waived[m] }
+// isWaived reports whether the DC has stopped waiting for a member to join. The DC waits for a failed
+// member until the CIB shows the failure, because the scheduler would otherwise plan without fencing it.
+func (j *joins) isWaived(m messaging.MemberID) bool {
+	if !j.hasFailedToJoin(m) {
+		return j.late[m].state != lateAwaited
+	}
+	uuid := j.Peers.ByMember(m).UUID()
+	state := j.NodeState(uuid)
+	shown := document.Get(state, "join") == "banned" || document.Get(state, "crmd") == "offline"
+	return shown && j.Seen.Attr(uuid, "shutdown") == ""
+}
+
+// hasFailedToJoin reports whether a member has missed its deadline and has not been fenced since.
+func (j *joins) hasFailedToJoin(m messaging.MemberID) bool {
+	n := j.Peers.ByMember(m)
+	return j.late[m].state == lateFailed && n != nil && !j.Record(n).Is(nodes.CutOff, nodes.Fenced)
+}
 
 // isFirstRelease reports whether a member has said in its join that it speaks only wire version 1.
 func (j *joins) isFirstRelease(m messaging.MemberID) bool {
@@ -127,9 +167,10 @@ func (j *joins) isFirstRelease(m messaging.MemberID) bool {
 // forgetMember drops all state of a member that has left the group.
 func (j *joins) forgetMember(m messaging.MemberID) {
 	j.round.Remove(m)
-	delete(j.waived, m)
+	delete(j.late, m)
 	delete(j.features, m)
 	delete(j.speaks, m)
+	delete(j.recorded, m)
 	delete(j.registering, m)
 	delete(j.unwritten, m)
 }

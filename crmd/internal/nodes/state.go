@@ -57,6 +57,8 @@ const (
 	ControllerUnreachable Input = "controller became unreachable"
 	ControllerExited      Input = "controller exited"
 	ShutdownOrdered       Input = "was told to shut down"
+	// JoinConfirmed means that the controller has confirmed a join, which it never does once it is exiting.
+	JoinConfirmed Input = "confirmed a join"
 	// GroupLost means that this controller lost its own connection to the group.
 	GroupLost Input = "group connection was lost"
 	// Rebooted is applied by [Record.Identify] when the node reports a new boot ID.
@@ -144,6 +146,7 @@ var transitions = map[State]map[Input]State{
 		fenceConfirmed:   Fenced,
 	},
 	Stopping: {
+		JoinConfirmed:         Member, // The order was meant for the node's previous controller.
 		ControllerJoined:      Member,
 		ControllerDied:        Detached,
 		ControllerUnreachable: Detached,
