@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -64,7 +65,24 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		t.abandonAction(a, "the node has no controller")
 		return
 	}
-	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: t.certifier.withCertificate(*a)}})
+	certified := t.certifier.withCertificate(*a)
+	if err := checkCertificate(&certified, key); err != nil {
+		t.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
+		t.abandonAction(a, err.Error())
+		return
+	}
+	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: certified}})
+}
+
+// checkCertificate returns an error if an action's own certificate shows that it is unsafe. The DC
+// must not leave this check to the target, which may run a release that does not make it.
+func checkCertificate(a *graph.Action, key string) error {
+	if !a.NeedsCertificate() {
+		return nil
+	}
+	op := history.Operation(a, key)
+	op.Params[certificate.RivalsParam] = "" // Only the target can tell whether a node is missing from the list.
+	return certificate.Check(op)
 }
 
 // fireShutdown tells a node to leave after its resources have stopped. The action is confirmed when

@@ -1,0 +1,118 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// playDCScenario runs a scenario, fails the test if a checker objects, and returns the trace
+// from the first step on.
+func playDCScenario(t *testing.T, text string) string {
+	t.Helper()
+	s, err := Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var trace strings.Builder
+	if f := Run(s, &trace); f != nil {
+		t.Fatal(f)
+	}
+	all := trace.String()
+	return all[strings.LastIndex(all[:strings.Index(all, "STEP")], "\n")+1:]
+}
+
+// firstTraceTime returns the time, in seconds, of the first line of a trace that contains the text.
+func firstTraceTime(t *testing.T, trace, text string) float64 {
+	t.Helper()
+	for line := range strings.Lines(trace) {
+		if strings.Contains(line, text) {
+			at, err := strconv.ParseFloat(strings.Fields(line)[0], 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return at
+		}
+	}
+	t.Fatalf("the trace has no line with %q", text)
+	return 0
+}
+
+// While node3 shuts down, its resource db has to wait for the stop of app on node1. The DC
+// changes meanwhile.
+func TestShutdownKeepsTheOrderWhenTheDCChanges(t *testing.T) {
+	for _, c := range []struct{ name, faults string }{
+		{"control with an earlier change", "kill node=dc daemon=crmd after=4s"},
+		{"change after five seconds", "kill node=dc daemon=crmd after=4999ms"},
+		{"control with a quick successor", "hang node=node2 daemon=crmd for=1s after=3500ms\nkill node=dc daemon=crmd after=100ms"},
+		{"slow successor", "hang node=node2 daemon=crmd for=1700ms after=3500ms\nkill node=dc daemon=crmd after=100ms"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			trace := playDCScenario(t, `cluster nodes=3
+resource name=db prefer=node3
+resource name=app prefer=node1 after=db stop=20s
+shutdown node=node3
+`+c.faults)
+			db := firstTraceTime(t, trace, "node3 agent: stop of db begins")
+			app := firstTraceTime(t, trace, "node1 result of app stop/0s")
+			if db < app {
+				t.Errorf("G1: the stop of db began at %.3f s, but app ran until %.3f s", db, app)
+			}
+		})
+	}
+}
+
+// The DC role passes to node3 while that node stops its resources on its own. A failure on
+// another node must be recovered at its next monitor, which is at most 10 s away.
+func TestDCThatStopsOnItsOwnRecoversOtherNodes(t *testing.T) {
+	for _, c := range []struct{ name, pause string }{
+		{"control with a shutdown that a DC leads", "1s"},
+		{"shutdown without a DC", "1700ms"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			trace := playDCScenario(t, `cluster nodes=3
+resource name=db prefer=node3 stop=90s
+resource name=web prefer=node2
+shutdown node=node3
+hang node=node2 daemon=crmd for=`+c.pause+` after=3500ms
+kill node=dc daemon=crmd after=100ms
+kill node=dc daemon=crmd after=5s
+crash-service resource=web after=5s`)
+			failed := firstTraceTime(t, trace, "STEP crash-service")
+			if wait := firstTraceTime(t, trace, "agent: start of web begins") - failed; wait > 30 {
+				t.Errorf("G4: the recovery of web began %.0f s after its failure", wait)
+			}
+		})
+	}
+}
+
+// The resource db is promoted on node2, which is slow to join again. The DC must not order a
+// promotion on node3, because the earlier releases check no certificate before they promote.
+// The simulated node3 runs this release's check, so the test looks at the order itself.
+func TestDCOrdersNoSecondPromotionOnAnOlderNode(t *testing.T) {
+	for _, c := range []struct{ name, pause string }{
+		{"control with a join in time", "4s"},
+		{"late join", "10s"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			trace := playDCScenario(t, `cluster nodes=3
+resource name=db kind=promotable
+shutdown node=node3 for=5s release=first
+move resource=db to=node2 healed=1
+ban resource=db node=node1
+hang node=node2 daemon=crmd for=`+c.pause+`
+kill node=dc daemon=cibd after=100ms`)
+			before, after, _ := strings.Cut(trace, "STEP hang")
+			if !strings.Contains(before, "node2 agent: promote of db begins") {
+				t.Fatal("db was not promoted on node2")
+			}
+			until, _, ordered := strings.Cut(after, "Initiating promote operation db_promote_0 on node3")
+			if ordered && !strings.Contains(until, "node2 result of db demote") {
+				t.Error("G1: the DC ordered a promotion on node3 while db was promoted on node2")
+			}
+		})
+	}
+}
