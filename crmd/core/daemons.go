@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/outage"
@@ -221,8 +222,8 @@ func (c *Core) requestOwnFencing(names string) {
 }
 
 // reportDaemons logs a change in the set of unusable daemons, and asks the DC to record
-// the set in the status section. The node cannot write the set itself, because its own CIB
-// daemon may be unusable.
+// the set in the status section. The node's own CIB daemon may be unusable, so the node
+// writes the set itself only while an older release keeps it from sending the request.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -234,8 +235,14 @@ func (c *Core) reportDaemons(names string) {
 	}
 	due := names != "" || d.reported != "" || c.daemonsInStatus() != "" && c.node.Joined()
 	d.reported = names
-	if due && v.Member != (messaging.MemberID{}) && v.Speakers.Version() >= wire.OutageSince {
+	switch {
+	case !due || v.Member == (messaging.MemberID{}):
+	case v.Speakers.Version() >= wire.OutageSince:
 		v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names}})
+	case names != c.daemonsInStatus() && !slices.Contains(strings.Fields(names), string(step.CIBDaemon)):
+		v.Emit(step.Attr{Token: v.NextToken(), Up: cib.AttrUpdate{
+			Node: v.Cfg.Name, Name: crmd.AttrUnusableDaemons, Value: names, Delete: names == "",
+		}})
 	}
 }
 

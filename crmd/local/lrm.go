@@ -125,20 +125,14 @@ func (l *machine) pushHistory() {
 }
 
 // writeHistory replaces this node's history in the CIB. The node does this itself so that the write is
-// ordered before its later results.
+// ordered before its later results. The old history is never deleted first, because the scheduler and the
+// other controllers take a missing history as a sign that the node was fenced.
 func (l *machine) writeHistory(then func(cib.Version, error)) {
-	state := document.New("node_state", "id", l.uuid, "uname", l.name)
-	if l.on != 0 {
-		// Replace the history in one write. If it were deleted first and then written, the
-		// DC could run the scheduler in between, because a remote node has no join to
-		// block the scheduler.
-		document.Add(state, "lrm", "id", l.uuid)
-		l.ownWrite(statusUpdate(state), nil)
-		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
-		return
+	if l.on == 0 {
+		l.history.KeepLocks(l.NodeState(l.uuid))
 	}
-	l.history.KeepLocks(l.NodeState(l.uuid))
-	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(l.uuid, "lrm")}, nil)
-	state.AddChild(l.history.LRM())
-	l.ownWrite(statusUpdate(state), then)
+	state := document.New("node_state", "id", l.uuid, "uname", l.name)
+	document.Add(state, "lrm", "id", l.uuid)
+	l.ownWrite(statusUpdate(state), nil) // The replacement needs an element to replace.
+	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -160,10 +161,17 @@ func (l *Node) isEnabled(m method) bool {
 	return l.canUseWatchdogs()
 }
 
+// hasDetached reports whether a node's controller has exited cleanly, possibly with active resources.
+// If that happened before this controller started, only the CIB shows it.
+func (l *Node) hasDetached(n *peer.Node) bool {
+	r := l.Record(n)
+	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
+}
+
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
 	switch version := l.Speakers.NewestOf(n.Member); {
-	case r.Is(nodes.Detached) && l.Runs(n.UUID()):
+	case l.hasDetached(n) && l.Runs(n.UUID()):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
 		// The node runs nothing, and it has to join before it starts anything.

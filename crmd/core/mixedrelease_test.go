@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A DC of an earlier release has unfenced node3, and has left its cut_off attribute set because
+// it does not know that attribute. Later the stacks of two nodes restart in maintenance mode.
+func TestStaleCutOffAttributeResetsNoHealthyNode(t *testing.T) {
+	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
+			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
+			c.modify("status", `<node_state id="3" cut_off="`+cutOff+`"/>`)
+			c.runFor(10 * time.Second)
+			c.dc().changeOption("maintenance-mode", "true")
+			c.runFor(5 * time.Second)
+			for _, n := range c.nodes[1:] {
+				n.shutDown()
+				c.waitFor("shutdown", time.Minute, n.hasLeft)
+			}
+			c.runFor(10 * time.Second)
+			c.restartStack(2)
+			c.runFor(100 * time.Millisecond) // The unfencing of node3 is still running.
+			c.restartStack(1)
+			c.runFor(time.Minute)
+			if c.resets > 0 || c.runningOn("r0") != "node3" {
+				t.Errorf("G3: %d machines reset themselves, and r0 runs on %q", c.resets, c.runningOn("r0"))
+			}
+		})
+	}
+}
+
+func TestUnusableDaemonIsShownWhileAnOlderNodeIsAMember(t *testing.T) {
+	c := newCluster(t, 2, 3, fencedConfig())
+	c.imitateSecondRelease(c.nodes[2])
+	for i := range c.nodes {
+		c.boot(i)
+		c.runFor(5 * time.Second)
+	}
+	n := c.nodes[1]
+	n.handleEvent(step.DaemonLost{Daemon: step.SchedulerDaemon})
+	c.waitFor("the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "pengined" })
+	n.handleEvent(step.DaemonBack{Daemon: step.SchedulerDaemon})
+	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
+}
+
+// Node3 stopped its stack in maintenance mode while all nodes ran the second release, which
+// disarms the watchdog and leaves it on record. The other controllers have been replaced since.
+func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.pinToNode3()
+	c.dc().changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	c.requestShutdown(2)
+	c.runFor(5 * time.Second)
+	c.split(map[int]int{2: 1})
+	c.runFor(time.Second)
+	for _, n := range c.nodes[:2] {
+		c.killCRM(n.i, time.Second)
+	}
+	for _, req := range []cib.Request{
+		{Op: cib.OpDelete, XPath: "//nodes/node[@id='3']/instance_attributes"},
+		{Op: cib.OpModify, Section: "status", Data: []byte(`<node_state id="3" watchdog="5"/>`)},
+	} {
+		for _, n := range c.nodes[:2] {
+			if _, err := n.apply(req); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	c.runFor(time.Minute)
+	c.dc().changeOption("maintenance-mode", "false")
+	c.wantNode3Unfenced()
+}
