@@ -36,6 +36,11 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 		j.writer.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.add())
 	}
 	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
+		if j.Runs(document.ID(former)) {
+			// Fence devices know a machine by its name, which now belongs to the new node.
+			j.Log(step.Error, "a node has joined with a new ID, and its former ID had active resources; "+
+				"assuming that they run on this machine or not at all", "node", n.Name, "was", document.ID(former))
+		}
 		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("//node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
 	}
 	if own == nil || document.Get(own, "uname") != n.Name {
