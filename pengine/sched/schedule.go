@@ -86,6 +86,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.fenceAndShutDown,
 		s.awaitUnknownGuests,
 		s.connectBeforeUnfencing,
+		s.awaitDemotionsOnPendingNodes,
 		s.applyOrderings,
 		s.awaitPendingStarts,
 		s.probeBeforeDisconnecting,
