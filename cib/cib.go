@@ -72,8 +72,8 @@ type Request struct {
 	// The cluster remembers the latest 4096 IDs, as long as at least one replica keeps
 	// running and all nodes run a release that supports IDs.
 	ID string
-	// If HeldOnly is set, a write is acknowledged as soon as a majority of the replicas
-	// have applied it in memory, without waiting for any disk.
+	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon
+	// as a majority of the replicas have applied it in memory.
 	HeldOnly bool
 }
 
@@ -97,9 +97,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line is the ID of an uninterrupted sequence of changes in which no version number
-	// occurs twice. [WatchAfter] uses Line to resume a watch. Line is "" if a watch cannot
-	// be resumed from this change.
+	// The Line field lets [WatchAfter] resume a watch from this change. It identifies an
+	// uninterrupted sequence of changes in which no version number occurs twice. It is "" if a
+	// watch cannot be resumed from this change.
 	Line string
 }
 
@@ -133,8 +133,8 @@ type Store interface {
 
 // A Resumer is a Store that can resume an interrupted watch from a given change.
 type Resumer interface {
-	// WatchAfter is like Watch, but starts with the changes that follow the given change.
-	// If the store no longer has those changes, the watch starts with a snapshot.
+	// WatchAfter is like Watch, but resumes after the last change that the caller received. If the
+	// store no longer has the later changes, the watch starts with a snapshot.
 	WatchAfter(ctx context.Context, last Change) (Watch, error)
 }
 
@@ -176,8 +176,9 @@ type AttrUpdate struct {
 	Private   bool   // a newly created attribute is never written to the CIB
 	// Utilization creates the attribute as a utilization attribute. It has no effect on an existing one.
 	Utilization bool
-	// Dampen delays the write so that later updates are combined with it; 0 writes immediately. SetDampen
-	// also makes Dampen the delay for future updates of this attribute.
+	// Dampen is how long to delay the write, so that later updates can be combined with it; 0
+	// writes immediately. If SetDampen is true, future updates of this attribute use the same
+	// delay.
 	Dampen    time.Duration
 	SetDampen bool
 	// DampenOnly changes the attribute's dampening delay and leaves its value unchanged.
@@ -185,8 +186,8 @@ type AttrUpdate struct {
 	// Flush immediately writes the values of the attribute that are waiting for their dampening delay. If
 	// Name is "", it flushes all attributes.
 	Flush bool
-	// If Everywhere is set, the update is acknowledged only when all nodes have applied
-	// it. Normally a majority is enough.
+	// The Everywhere flag delays the acknowledgement until all nodes have applied the update.
+	// Normally a majority is enough.
 	Everywhere bool
 	User       string   // see Request.User
 	Groups     []string // see Request.Groups

@@ -14,8 +14,9 @@ import (
 // An Instance describes a resource that may be active on this node.
 type Instance struct {
 	Resource string
-	// Agent and Params are those with which the resource was started or found running. A
-	// stop must use them too. They are zero if the resource is only suspected to be active.
+	// Agent and Params are the agent and the parameters with which the resource was started or
+	// found running. A stop must use the same values. Both are zero if the resource is only
+	// suspected to be active.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
 	// Failed is set if a probe or a stop has failed since the resource was started or
@@ -86,7 +87,8 @@ func (m Instances) Suspect(names ...string) {
 	}
 }
 
-// Merge adds instances from another record. A mere suspicion never replaces an instance.
+// Merge adds instances to m. An existing entry is replaced only by an instance whose agent and
+// parameters are known.
 func (m Instances) Merge(list ...Instance) {
 	for _, i := range list {
 		if _, ok := m[i.Resource]; !ok || i.Known() {
@@ -100,7 +102,8 @@ func (m Instances) List() []Instance {
 	return slices.SortedFunc(maps.Values(m), func(a, b Instance) int { return strings.Compare(a.Resource, b.Resource) })
 }
 
-// Strays returns the sorted names of the instances whose state none of the results describes.
+// Strays returns the sorted names of the resources that may be active, but whose state is not shown
+// by any of the operation results.
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
 	for _, r := range results {

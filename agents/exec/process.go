@@ -93,9 +93,9 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// FindMarked finds processes that an earlier run of this program started but did not record.
-// It looks for session leaders whose environment contains the given KEY=value marker, and
-// returns those that the match function accepts.
+// FindMarked finds processes that an earlier run of this program started but did not record. A
+// process qualifies if it is a session leader, its environment contains the marker (a KEY=value
+// entry), and the match function accepts it.
 //
 // If one of these processes starts a daemon, the daemon inherits the marker. The match
 // function must therefore reject daemons.

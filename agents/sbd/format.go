@@ -93,10 +93,9 @@ func (t Timeouts) Check() error {
 	return nil
 }
 
-// maxReadAge returns how long a node may keep feeding its watchdog after it last
-// read its mailbox. The upper bound is msgwait minus the watchdog timeout. A quarter of
-// that is kept as a safety margin, because the watchdog may fire late and clocks may
-// drift.
+// maxReadAge returns how long a node may keep feeding its watchdog after it last read its mailbox.
+// The result is three quarters of (msgwait - watchdog timeout). The remaining quarter is a safety
+// margin, because the watchdog may fire late and clocks may drift.
 func (t Timeouts) maxReadAge() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.

@@ -138,8 +138,8 @@ func (v Variables) Idle() (lines []string) {
 	return lines
 }
 
-// The Beside function reports whether the sbd daemon should run alongside Quorate. The
-// first argument holds the sbd daemon's variables, and the second holds Quorate's.
+// The Beside function reports whether the sbd daemon should run alongside Quorate. Its arguments
+// are the SBD variables from sbd's configuration file and from Quorate's, in that order.
 //
 // The function also returns warnings for the administrator. Most of them arise because sbd
 // cannot communicate with Quorate's daemons.

@@ -60,8 +60,9 @@ type Order struct {
 	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
 	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// End is the action (reset, off or crashdump) with which the machine must fence itself
-	// immediately, if any. The Why field then holds the reason.
+	// The End field orders the machine to fence itself immediately. Its value is the action to take
+	// (reset, off or crashdump), and the Why field holds the reason. It is zero if the machine may
+	// keep running.
 	End Message
 	Why string
 }
@@ -93,9 +94,9 @@ func (w *Watcher) Unchecked() []string {
 	return devices
 }
 
-// SetUnchecked passes the result of an earlier Watcher's [Watcher.Unchecked] to a Watcher that has
-// just resumed. An outdated list is safe, because a disk with a poison pill never allows the
-// watchdog to be fed.
+// SetUnchecked tells a resumed Watcher which disks may still hold a poison pill from an earlier
+// fencing. The list comes from the previous Watcher's [Watcher.Unchecked]. An outdated list is
+// safe, because a disk with a poison pill never allows the watchdog to be fed.
 func (w *Watcher) SetUnchecked(devices []string) {
 	for i, path := range w.settings.Devices {
 		w.disks[i].seenEmpty = !slices.Contains(devices, path)
@@ -178,10 +179,10 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 	return nil, errStale
 }
 
-// Order returns the action to take now. The healthy argument is true if the cluster has
-// just confirmed that the node is not being fenced. A healthy node keeps running even if
-// it loses its disks, unless msgwait is so short that a fencing could begin after the
-// confirmation and end before the watchdog fires.
+// Order returns the action that the node must take now. The argument healthy is true if the cluster
+// has just confirmed that the node is not being fenced. A healthy node normally keeps running even
+// if it loses its disks. This exemption does not apply if msgwait is very short, because a fencing
+// could then begin after the confirmation and end before the watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0
@@ -204,8 +205,8 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 		w.lastFed = now
 		return Order{Feed: w.timeouts.Watchdog}
 	case now >= w.lastFed+w.timeouts.Watchdog-2*Tick:
-		// Act just before the watchdog fires. The watchdog would always reset the node,
-		// even if SBD_TIMEOUT_ACTION asks for a different action.
+		// Take the action from SBD_TIMEOUT_ACTION just before the watchdog fires. The watchdog
+		// itself can only reset the node, even if a different action is configured.
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end

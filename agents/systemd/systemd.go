@@ -201,9 +201,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return err == nil && leaving
 	})
 	if clusterStopping {
-		// systemd is stopping the cluster's service, which is waiting for this unit to
-		// stop. But the drop-in file tells systemd to stop this unit only after the
-		// cluster's service. Remove the drop-in first to avoid a deadlock.
+		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
+		// and that service is waiting for this unit to stop. But the drop-in tells systemd to stop
+		// this unit only after the cluster's service has stopped.
 		c.removeDropIn(ctx, name)()
 	} else {
 		// Remove the drop-in after the stop. The stop's result does not depend on the daemon

@@ -21,8 +21,9 @@ const (
 	Write
 )
 
-// forChild returns a user's right to an element, given the right r to its parent and the kinds
-// k of the permissions that select the element itself.
+// forChild returns a user's right to a child element. The receiver is the user's right to the
+// parent. The set k holds the permission types (read, write, deny) that apply directly to the
+// child.
 func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -44,8 +45,8 @@ type Access struct {
 	denies bool                     // at least one rule is a deny rule
 }
 
-// On returns the access that the rules give to each element of a document. The document
-// must not change while the result is in use.
+// On evaluates the rules against a document and returns the user's right to each element. The
+// document must not change while the result is in use.
 func (r Rules) On(root *etree.Element) Access {
 	a := Access{root: root, marks: map[*etree.Element]kind{}}
 	for _, p := range r.list {
@@ -75,8 +76,8 @@ func (a Access) hideTrial() {
 	if record == nil {
 		return
 	}
-	// The rollback record may contain a protected element that the commit removed from the
-	// document. The record is therefore also hidden from any user who has a deny rule.
+	// Also hide the rollback record from any user who has a deny rule. The record may contain a
+	// denied element that the commit has removed from the document.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A difference collects the changed elements whose permissions must still be checked in
-// the new document. The err field is set if a change has already been denied.
+// A difference collects the elements that a write changed or created, so that the user's
+// permissions for them can be checked in the new document. The err field is set if a change has
+// already been denied.
 type difference struct {
 	changed []*etree.Element // elements whose attributes or text changed
 	created []*etree.Element // roots of the new subtrees

@@ -53,8 +53,8 @@ func (a Access) countHiddenParams(e *etree.Element) int {
 	return n
 }
 
-// markSecretOps records in the given map, for each operation history entry below e, whether
-// the entry's resource has hidden parameters.
+// markSecretOps adds each operation history entry below e to the map. The map value is true if the
+// entry's resource has parameters that the user may not read.
 func markSecretOps(list map[*etree.Element]bool, e *etree.Element, secret func(resource string) bool, within bool) {
 	for c := range document.Children(e, "") {
 		switch c.Tag {

@@ -60,7 +60,8 @@ func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 	return paths
 }
 
-// mask replaces the unreadable values in c, which is a copy of e, with placeholders.
+// mask hides the values that the user may not read by replacing them with placeholders. It modifies
+// c, a copy of the element e.
 func (g *Guard) mask(c, e *etree.Element, a Access, above Right) {
 	right := above.forChild(a.marks[e])
 	g.rights[c] = right
@@ -102,9 +103,9 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check takes the document that the write produced, and returns nil if the user may make
-// all the changes in it. Check also replaces the placeholders in that document with the
-// original values.
+// Check returns nil if the user may make all the changes of a write. Its argument is the document
+// that the write produced. Check also replaces the placeholders in that document with the original
+// values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {

@@ -22,8 +22,8 @@ const maxHints = 100
 type Hint struct {
 	Line int // 0 if unknown
 	Text string
-	// Chosen is set if the administrator may have chosen the setting on purpose. Tools
-	// need not repeat such a hint after every change.
+	// The Chosen field is true if the setting may be deliberate. Tools need not repeat such a hint
+	// after every change.
 	Chosen bool
 }
 

@@ -138,9 +138,9 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set
-// may not exist yet. Among the owner's existing sets, HomeSet prefers the one with the
-// given ID. If anySet is true, it takes the first one instead.
+// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set may not
+// exist yet. Among the existing sets of the owner element, HomeSet prefers the set whose ID is
+// passed as an argument. If anySet is true, it prefers the first set instead.
 //
 // HomeSet skips sets that only refer to another set. It also skips sets that have a rule,
 // because the nvpair might not take effect there.
@@ -171,8 +171,9 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	}
 }
 
-// Update returns the section and data of a modify request that sets the pair to value. The request needs
-// CanCreate. An existing pair is updated in place.
+// Update builds a modify request that assigns a value to the nvpair at p. It returns the section
+// and the data for the request. The request must set CanCreate. An existing nvpair is updated in
+// place.
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
 	setID, id := p.setID(), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {

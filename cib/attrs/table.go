@@ -75,9 +75,9 @@ type nameSummary struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// If Old is set, the table applies the update as the first Quorate release does: each
-	// update is a separate write, and properties such as Private are set per node instead
-	// of per attribute. Old is set while any node runs that release.
+	// The Old flag makes the table apply the update as the first Quorate release does. Each update
+	// is then a separate write, and properties such as Private are set per node instead of per
+	// attribute. The flag is set while any node runs that release.
 	Old bool `codec:"-"`
 }
 
@@ -269,8 +269,8 @@ func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 		}
 	}
 	over := func(k Key, e Entry) {
-		// Ignore the record of a deletion if the attribute has since been written to the
-		// document again.
+		// If the table lists the attribute as deleted but the document has it again, use the
+		// document's value.
 		if _, there := found[k]; !there || !e.Deleted || e.Pending {
 			found[k] = cib.Attr{Node: e.NodeName, Name: e.Name, Value: e.Value}
 		}

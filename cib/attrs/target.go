@@ -61,7 +61,7 @@ func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string
 	})
 }
 
-// documentWithEntries returns a copy of the document, extended by the attributes that exist
+// documentWithEntries returns a copy of the document that also contains the attributes that exist
 // only in the table.
 func (t *Table) documentWithEntries(root *etree.Element) *etree.Element {
 	full := document.Clone(root)

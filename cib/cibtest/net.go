@@ -96,8 +96,8 @@ func (n *Net) dropLocked(id messaging.NodeID, err error) {
 	}
 }
 
-// changeLocked calls the function change and then notifies the members of all process
-// groups.
+// changeLocked calls a function that modifies the network, and then notifies the members of all
+// process groups.
 func (n *Net) changeLocked(change func(), left, joined messaging.Reason) {
 	before := map[*group][]messaging.MemberID{}
 	for _, g := range n.groups {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// readUntilVersion applies the changes from a watch to a document until the document reaches
-// the given version. It returns the resulting document and the last change. The initial
+// readUntilVersion reads changes from a watch and applies them to a document, until the document
+// reaches the target version. It returns the resulting document and the last change. The initial
 // document may be nil if the watch starts with a snapshot.
 func readUntilVersion(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib.Version) ([]byte, cib.Change) {
 	t.Helper()

@@ -181,9 +181,9 @@ func Changes(dir string) iter.Seq2[Change, error] {
 // changesSince returns the changes that were logged after a particular cib.xml was
 // written, oldest first. The digest identifies that file.
 //
-// If the log mentions a newer cib.xml, someone may have restored the older file on purpose.
-// In that case no changes are returned if isCurrentFile is set, which means that the digest
-// came from cib.xml and not from a backup.
+// The argument isCurrentFile is true if the digest came from cib.xml and not from a backup. If the
+// log then mentions a newer cib.xml, changesSince returns no changes, because someone may have
+// restored the older file on purpose.
 func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

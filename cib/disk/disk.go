@@ -150,9 +150,9 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
-// Ahead returns the size in bytes of the changes that are not in cib.xml yet. It returns
-// the size of the whole document if cib.xml has no digest, or if the document was loaded
-// from another file.
+// Ahead returns the size in bytes of the logged changes that are not in cib.xml yet. The whole
+// document counts as such a change if cib.xml has no digest, or if the document was loaded from
+// another file.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.

@@ -92,9 +92,10 @@ func recordLimits() document.Limits {
 	return lim
 }
 
-// isReadable reports whether a record is certain to be within the parser's limits. A patchset can exceed
-// them even if both documents do not, because it has several elements for each change, and a path with the
-// IDs of all ancestors. A record that is shorter than the limit for one value is within all limits.
+// isReadable reports whether a log record is certain to be within the parser's limits. A record can
+// exceed the limits even if the old and new documents do not, because each change takes several
+// elements and a path with the IDs of all ancestors. A record that is shorter than the limit for a
+// single value is always readable.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {

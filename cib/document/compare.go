@@ -88,7 +88,8 @@ func Shared(a, b etree.Token) bool {
 	return a == b
 }
 
-// Apart returns the two lists of XML nodes without their common prefix and suffix.
+// Apart removes the common prefix and suffix from two lists of XML nodes, and returns the rest of
+// each list.
 func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	for len(a) > 0 && len(b) > 0 && Shared(a[0], b[0]) {
 		a, b = a[1:], b[1:]

@@ -29,10 +29,10 @@ func NewDraft(root *etree.Element) *Draft {
 // Root returns the root of the new version. Its attributes may be changed.
 func (d *Draft) Root() *etree.Element { return d.root }
 
-// Edit returns a modifiable copy of the last element of a [Trail]. If the trail refers to
-// the old version of the document, Edit updates it in place to refer to the new version.
-// The caller may change the element's attributes, and may change its children with
-// [Append] and [Remove] or by assigning to its Child slice.
+// Edit returns a modifiable copy of the last element of a [Trail]. It also updates the trail in
+// place, so that the trail refers to the new version of the document. The caller may change the
+// copy's attributes. To change its children, use [Append] or [Remove], or assign to its Child
+// slice.
 func (d *Draft) Edit(t Trail) *etree.Element {
 	for i, e := range t {
 		if c := d.copies[e]; c != nil {
@@ -101,9 +101,9 @@ func (t Trail) Path() string {
 	return string(b)
 }
 
-// Search visits the last element of the trail t and its descendants in document order. It
-// returns the trail to the first element that satisfies the predicate, or nil if no
-// element does.
+// Search searches the subtree at the end of t in document order, starting with the subtree's root.
+// It returns the trail to the first element that satisfies the predicate, or nil if no element
+// does.
 func (t Trail) Search(fits func(*etree.Element) bool) Trail {
 	if len(t) == 0 {
 		return nil

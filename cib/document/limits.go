@@ -86,7 +86,8 @@ func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	return w, cmp.Or(err, w.checkLimits(lim))
 }
 
-// add adds an element without its child elements, and returns its size.
+// add adds one element to the totals, excluding its child elements. It returns the element's
+// formatted size.
 func (w *Weight) add(above Trail, e *etree.Element) int {
 	size := formattedSize(len(above), e)
 	w.elements++
@@ -159,8 +160,9 @@ func (lim Limits) checkElement(depth, size int, e *etree.Element) error {
 	return lim.checkTextLength(e)
 }
 
-// checkTextLength checks the length of an element's text. It adds up adjacent text nodes, which result from
-// deleting an element between them, because the parser reads them as one.
+// checkTextLength checks the length of an element's text. Adjacent text nodes count as one, because
+// the parser would read them as one. Text nodes become adjacent when an element between them is
+// deleted.
 func (lim Limits) checkTextLength(e *etree.Element) error {
 	n := 0
 	for _, t := range e.Child {

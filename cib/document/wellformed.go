@@ -11,8 +11,8 @@ import (
 	"github.com/beevik/etree"
 )
 
-// CheckChanges returns an error if a new or modified element of the tree next has a name or an attribute
-// that the parser would refuse.
+// CheckChanges compares two versions of a tree and checks each new or modified element. It returns
+// an error if the parser would refuse the element's name or one of its attributes.
 //
 // An element must itself declare each namespace prefix that it uses. A declaration on an ancestor is not
 // enough, because patchsets and sections are written and parsed without their ancestors.
@@ -27,8 +27,9 @@ func CheckChanges(old, next *etree.Element, lim Limits) error {
 	return err
 }
 
-// checkStartTag checks the name and the attributes of e. It skips the characters of the names and values
-// that e has in common with before, which is an element of the old tree.
+// checkStartTag checks the name and the attributes of e. The first argument is an element of the
+// old tree, and is known to be valid. If a name or value also occurs in that element, its
+// characters are not checked again.
 func (lim Limits) checkStartTag(before, e *etree.Element) error {
 	if (e.Tag != before.Tag || e.Space != before.Space) && !lim.isName(e.Space, e.Tag) {
 		return fmt.Errorf("document: %.60q is not a valid element name", e.FullTag())

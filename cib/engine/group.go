@@ -145,8 +145,8 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// collectBatch delays sending so that messages can be batched. It collects messages until
-// it has as many as there are writers, or until maxBatchDelay has passed.
+// collectBatch waits for more outgoing messages, so that they can be sent as one batch. It returns
+// when it has one message per writer, or after maxBatchDelay.
 func (e *Engine) collectBatch(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(maxBatchDelay)
 	defer t.Stop()

@@ -38,7 +38,8 @@ type changeHistory struct {
 
 func (p *changeHistory) isRecording() bool { return p.lines > 0 }
 
-// startLine starts a new sequence of versions (see [cib.Change.Line]) at the given state.
+// startLine clears the history and starts a new sequence of versions (see [cib.Change.Line]). The
+// argument describes the first document of the sequence.
 func (p *changeHistory) startLine(state queuedChange) {
 	if p.run == "" {
 		p.run = rand.Text()
@@ -50,7 +51,8 @@ func (p *changeHistory) startLine(state queuedChange) {
 
 func (p *changeHistory) line() string { return fmt.Sprintf("%s.%d", p.run, p.lines) }
 
-// add records a change and returns the value for its Line field.
+// add records a change. It returns the ID of the sequence of versions that the change belongs to
+// (see [cib.Change.Line]).
 func (p *changeHistory) add(ch queuedChange) string {
 	last := &p.before
 	if len(p.list) > 0 {
@@ -73,9 +75,9 @@ func (p *changeHistory) add(ch queuedChange) string {
 	return ch.Line
 }
 
-// changesAfter looks up a change in the history. It returns all later changes, and the
-// document state just after the given change. The boolean result is false if the change is
-// not in the history.
+// changesAfter looks up the last change that a client received. It returns all later changes, and
+// the state of the document that the client has. The boolean result is false if the client's change
+// is not in the history.
 func (p *changeHistory) changesAfter(last cib.Change) (changes []queuedChange, state queuedChange, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queuedChange{}, false
@@ -109,8 +111,8 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom starts a watch that resumes after the given change. It also returns the
-// sequence number of the document that this change produced.
+// watchFrom resumes a watch after the last change that a client received. It also returns the
+// sequence number of the document that the client already has.
 //
 // If the watch cannot be resumed, it starts with a snapshot and the sequence number is 0.
 // That happens if the change is too old, or if the user is unprivileged and ACLs were

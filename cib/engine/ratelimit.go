@@ -37,8 +37,8 @@ func (p *rateLimiter) reserve(now time.Duration) time.Duration {
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// sleepOrWake sleeps for d. It returns early if the given channel delivers a value
-// or ctx is done.
+// sleepOrWake sleeps for d. It returns early if the wake-up channel delivers a value or ctx is
+// done.
 func sleepOrWake(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {
 		return

@@ -25,8 +25,8 @@ const (
 	// snapshotHead is the format of the snapshot file's first line: the kernel's boot ID,
 	// the uptime in nanoseconds, and a checksum.
 	snapshotHead = "%s %d %08x\n"
-	// The replica's state is saved at the interval snapshotEvery while it keeps changing,
-	// and at the interval snapshotRefresh otherwise.
+	// While the replica's state keeps changing, a snapshot is saved once per snapshotEvery.
+	// Otherwise a snapshot is saved once per snapshotRefresh.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
 	// snapshotShare limits the time spent on saving large snapshots to about

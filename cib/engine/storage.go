@@ -22,9 +22,9 @@ const (
 	// nothing is being written.
 	storageCheckInterval = 10 * time.Second
 	firstSaveRetry       = time.Second // initial delay before a failed save is retried
-	// Changes are appended to the log and synced right away. The file cib.xml, which
-	// administrators and other programs read, is rewritten later: once no change has
-	// arrived for settlePause, but no later than settleLatest after the first change.
+	// Changes are appended to the log and synced right away, but cib.xml is rewritten later. That
+	// file is what administrators and other programs read. It is rewritten when no change has
+	// arrived for settlePause, and at most settleLatest after the first change.
 	settlePause   = time.Second
 	settleLatest  = 10 * time.Second
 	reportTimeout = 5 * time.Second
@@ -105,8 +105,8 @@ func (e *Engine) saveAtShutdown() {
 	}
 }
 
-// saveOnce stores the unsaved versions or, if there are none, checks that the directory is writable. It
-// reports whether the disk writer should continue.
+// saveOnce stores the unsaved versions of the document. If there are none, it only checks that the
+// CIB directory is writable. It reports whether the disk writer should continue.
 func (e *Engine) saveOnce() bool {
 	if now := e.current.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
 		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the directory was emptied or replaced
@@ -151,9 +151,9 @@ func (e *Engine) saveOnce() bool {
 // takeQueued collects the versions and the discarded documents that are waiting to be
 // written to disk.
 //
-// When a merge discards a document, that document is queued before the version that
-// replaces it. takeQueued reads the queue of versions first, so it never gets such a
-// version without also getting the discarded document.
+// The order in which the two queues are read matters. A merge queues a discarded document before it
+// queues the replacement. takeQueued reads the queue of versions first, so it never gets the
+// replacement without the discarded document.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.drain()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -280,8 +280,8 @@ func isMountStale(dir string) bool {
 
 func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// recoverUnsaved looks in RunDir for a document that a previous run of the daemon
-// could not store. It returns that document if it is newer than root, and root otherwise.
+// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store.
+// It returns the newer of that document and its argument.
 func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root

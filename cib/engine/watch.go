@@ -39,7 +39,7 @@ type queuedChange struct {
 
 func (q *queuedChange) size() int { return len(q.Patchset) + len(q.Snapshot) }
 
-// watcher is one watch.
+// A watcher queues the changes that one client has not read yet.
 type watcher struct {
 	all    *watchers
 	mu     sync.Mutex

@@ -63,8 +63,8 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// oldValues holds the values from before a change. It has only the values that appear
-// in the patchset for reverting the change.
+// oldValues holds the attributes and elements as they were before a change. They are taken from the
+// patchset that reverts the change, so unaffected values are missing.
 type oldValues struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element
@@ -96,9 +96,8 @@ func (p oldValues) removedElement(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair passes name-value pairs to the first callback. If e is an nvpair, it passes
-// that pair. If e is an attribute set, it passes each pair in the set. Elements of other
-// kinds go to the second callback.
+// eachPair calls the first callback for each name-value pair in e, if e is an nvpair or an
+// attribute set. If e is any other element, eachPair passes e to the second callback.
 func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
 	switch {
 	case e.Tag == "nvpair" && document.Get(e, "name") != "":

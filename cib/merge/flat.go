@@ -153,7 +153,7 @@ func childrenOf(e *etree.Element) siblings {
 	return s
 }
 
-// commonKeys returns the keys that s, a and b have in common, ordered as in s.
+// commonKeys returns the keys that occur in all three lists of siblings, in the receiver's order.
 func (s siblings) commonKeys(a, b siblings) []childKey {
 	return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return a.at[k] == nil || b.at[k] == nil })
 }

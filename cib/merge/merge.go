@@ -56,9 +56,8 @@ func (c Change) Bytes() []byte {
 // Empty reports whether the change has no effect.
 func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 
-// Apply returns a copy of root with the change applied, and the conflicts that it found.
-// In a conflict, the value from the change is used, except that deleted objects stay
-// deleted.
+// Apply applies the change to a copy of the document, and returns the copy and any conflicts. The
+// change wins each conflict, except that deleted objects stay deleted.
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
@@ -171,9 +170,9 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// mergeAddition inserts an element that the change created, and returns the element that ends
-// up in the tree. The argument here is the element with the same key in the target document,
-// or nil if there is none.
+// mergeAddition inserts an element that the change created, and returns the element that ends up in
+// the tree. If the target document already has an element with the same key, the third argument is
+// that element. Otherwise the third argument is nil.
 func (m *merger) mergeAddition(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:

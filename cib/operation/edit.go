@@ -100,9 +100,9 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// search finds the first element that has the same tag as the request's data
-// and satisfies the predicate. It returns the trail to that element. If the schema
-// guarantees that the id is unique, the method tries the section's direct children first.
+// search finds the element that a request refers to, and returns the trail to it. That is the first
+// element that has the same tag as the request's data and satisfies the predicate. If the schema
+// guarantees that the id is unique, the section's direct children are tried first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.validator.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -112,8 +112,8 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 	return from.Search(withSameTag(in, fits))
 }
 
-// withSameTag narrows a predicate, so that it matches only elements with the same
-// tag as the given element.
+// withSameTag wraps a predicate, so that it matches only elements with the same tag as the
+// request's data.
 func withSameTag(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
 }
@@ -126,15 +126,15 @@ func sameIdentity(e, in *etree.Element) bool {
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// matchesID reports whether e has the same namespace as the element from the
-// request. If that element has an id, the ids must match too.
+// matchesID reports whether e matches the request's data in namespace and id. The id is ignored if
+// the request's data has none.
 func matchesID(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// matchesAttrs compares e with the element from the request. It reports whether e
-// has the same namespace and all the requested attribute values.
+// matchesAttrs reports whether e has the namespace and all the attribute values of the request's
+// data.
 func matchesAttrs(e, in *etree.Element) bool {
 	if e.Space != in.Space {
 		return false
@@ -147,9 +147,8 @@ func matchesAttrs(e, in *etree.Element) bool {
 	return true
 }
 
-// merge merges the attributes and children of the operand into the element at the end of
-// the trail. It updates existing attributes and children and adds missing ones, but
-// removes nothing.
+// merge merges the request's data into the last element of the trail. It updates existing
+// attributes and children and adds missing ones, but removes nothing.
 func (w *writer) merge(to document.Trail, in *etree.Element) {
 	now := func() *etree.Element { return w.draft.Now(to.End()) }
 	for i := range in.Attr {
@@ -185,8 +184,8 @@ func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childInd
 	}
 }
 
-// applyIncrement evaluates "name++", "name+=n" and "name-=n" against the old value of the
-// attribute name. It returns any other value unchanged.
+// applyIncrement returns the new value of an attribute. For an attribute called x, the values
+// "x++", "x+=n" and "x-=n" are computed from the old value. Any other value is returned unchanged.
 func applyIncrement(name, value, old string) string {
 	rest, ok := strings.CutPrefix(value, name)
 	if !ok {

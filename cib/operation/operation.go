@@ -28,9 +28,9 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// Decided is set if the sending node has already checked the write against the ACLs.
-	// The sender does so when some nodes run an older release that does not check ACLs
-	// while applying a write. All replicas then apply the write without a second check.
+	// The Decided flag makes all replicas apply the write without checking the ACLs, because the
+	// sending node has already checked them. The flag is used while some nodes run an older release
+	// that does not check ACLs when it applies a write.
 	Decided bool
 }
 
@@ -40,9 +40,9 @@ const WrittenLayout = "Mon Jan _2 15:04:05 2006"
 // An Outcome is the result of applying a write to a document.
 type Outcome struct {
 	Root *etree.Element // the resulting document; the input document if nothing changed
-	// Changed reports whether the write changed anything. Config reports whether the change
-	// must be stored on disk. That is the case if it affects the configuration, the epochs,
-	// the schema or the ports for remote access.
+	// The Changed field is true if the write changed anything. The Config field is true if the
+	// change must be stored on disk, because it affects the configuration, the epochs, the schema
+	// or the ports for remote access.
 	Changed, Config bool
 	Result          cib.Result
 }
@@ -247,10 +247,9 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// isRootUnchanged reports whether the root element has the same attributes and the same number of
-// children as before the write. It ignores the version numbers. If both the root element
-// and the configuration are unchanged, the write affected only the status section and
-// needs no validation.
+// isRootUnchanged reports whether the write left the root element's attributes and its number of
+// children unchanged. Version numbers are ignored. If the configuration is unchanged too, the write
+// affected only the status section and needs no validation.
 func (w *writer) isRootUnchanged() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false

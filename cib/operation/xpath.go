@@ -134,7 +134,8 @@ func queryXPath(root *etree.Element, req cib.Request) (*etree.Element, error) {
 		if req.NodePath {
 			answer = document.New("xpath-query-path", "id", t.Path())
 		}
-		// Nested matches are repeated in the answer, so it can be much larger than the document.
+		// The answer can be much larger than the document, because a match inside another match
+		// appears more than once.
 		room -= document.Length(answer, 1)
 		if room < 0 {
 			return nil, badXPath(req.Op, fmt.Errorf("%w: the answer would have more than %d bytes",

@@ -70,8 +70,8 @@ type Option struct {
 	Since string
 	// UsedBy lists the packages that act on the option.
 	UsedBy []string
-	// Idle explains why the option has no effect, and is shown in a warning if the option is set. It is ""
-	// for an option that works.
+	// The Idle field explains why the option has no effect. If the option is set, a warning shows
+	// this text. The field is "" for an option that works.
 	Idle string
 
 	Advanced  bool   // intended for advanced users only

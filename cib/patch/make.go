@@ -107,7 +107,8 @@ func (m *diffBuilder) addChange(operation, path string) *etree.Element {
 	return change
 }
 
-// diffElement records the changes that turn the current element w into b.
+// diffElement records the changes that turn w, the old version of an element, into b, the new
+// version.
 func (m *diffBuilder) diffElement(w, b *etree.Element) {
 	if w == b {
 		return
@@ -143,8 +144,8 @@ func (m *diffBuilder) diffChild(siblings []etree.Token, w, b *etree.Element) {
 	m.pop()
 }
 
-// diffChildren records the changes that turn w's children into b's. It skips their shared
-// prefix and suffix.
+// diffChildren records the changes that turn the children of the old element w into the children of
+// the new element b. It skips the prefix and suffix that the two lists share.
 func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 	same, most := 0, min(len(w.Child), len(b.Child))
 	for same < most && document.Shared(w.Child[same], b.Child[same]) {
@@ -175,9 +176,8 @@ func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 	}
 }
 
-// indexAfterPredecessor returns the position at which the target's i-th child belongs in
-// the current list of children. That position is just after the child that precedes it in
-// the target.
+// indexAfterPredecessor returns where to place child i of the new element in the list of children
+// that is being edited. The result is the position just after child i-1.
 func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first

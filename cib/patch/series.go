@@ -46,8 +46,8 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// hasUniqueIDs reports whether an element's children have unique ids both before
-// and after a change. The inPlace argument is true if the change altered no id.
+// hasUniqueIDs reports whether an element's children have unique ids both before and after a
+// change. The caller sets inPlace if the change left all ids as they were.
 func (s *Series) hasUniqueIDs(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && hasRepeatedID(a.Child, a.Child) {
@@ -65,8 +65,8 @@ func (s *Series) hasUniqueIDs(path string, a, b *etree.Element, inPlace bool) bo
 	return true
 }
 
-// hasRepeatedID reports whether any child in the first list has an id that occurs
-// more than once in the second list.
+// hasRepeatedID reports whether an id from the first list of children occurs more than once in the
+// second list.
 func hasRepeatedID(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))
 	for _, t := range some {

@@ -120,7 +120,7 @@ type Multicast struct{ Body []byte }
 type Publish struct {
 	Old, New *etree.Element
 	Client   string
-	// Whole is set if the document was replaced by another member's document.
+	// The Whole flag is set if the entire document was replaced by another member's document.
 	Whole bool
 	Op    cib.Op
 }

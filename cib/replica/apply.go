@@ -34,7 +34,8 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		// After a gap, positions no longer identify writes, and the group is about to end.
+		// Ignore a transitional message. Earlier messages may have been lost, so the members no
+		// longer agree on the positions of writes, and the group is about to end.
 		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}
@@ -124,9 +125,9 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// applyOnce executes a message. If the message is a retry with a known request ID,
-// applyOnce returns the result of the first attempt instead. On the replica that sent the
-// message, o is the pending write, and receives one error for each attribute update.
+// applyOnce executes a message. If the message is a retry with a known request ID, applyOnce
+// returns the result of the first attempt instead. The argument o is nil unless this replica sent
+// the message. applyOnce stores the error of each attribute update in o.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, effect, error) {
 	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyBatch(from, m.updates())

@@ -216,7 +216,8 @@ func updateError(err error) error {
 	return &cib.Error{Code: cib.CodeDataErr, Op: cib.OpModify, Msg: err.Error()}
 }
 
-// writeErrors holds the errors of attributes that could not be written to the document.
+// writeErrors records, for each attribute that could not be written to the document, why the write
+// failed.
 type writeErrors map[attrs.Key]error
 
 // errorFor returns the reason why an update could not be written to the document,

@@ -86,7 +86,8 @@ func (c *Core) resync() {
 	}
 }
 
-// noteOutcome updates the checksum and schedules digest comparisons after a message has been applied.
+// noteOutcome is called after a message has been applied. It adds the result to the running
+// checksum, and schedules comparisons of the members' document digests.
 func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	c.outcomes.add(c.applied, c.root, err)
 	if c.applied%checkEvery == 0 {

@@ -59,17 +59,17 @@ type membership struct {
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
 	group   string               // short, unique name of the latest group in which this replica was ready
-	// continuing lists the members that have stayed in the process group without
-	// interruption since this replica was last ready.
+	// The continuing field lists the members that have stayed in the process group ever since this
+	// replica was last in [ModeReady].
 	continuing []messaging.MemberID
 	syncedSize int         // number of members at the latest synchronization
 	splitAt    cib.Version // version at the latest synchronization, or when members last left
 	had        attrHistory
-	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
-	// next synchronization.
+	// The minority flag is set if the group split and this replica is in the smaller part. The next
+	// synchronization clears the flag.
 	minority bool
-	// presentVoters lists the group's nodes that count as voters, because their disks took part
-	// in an earlier term with a majority (see record.Voter).
+	// presentVoters lists the nodes in the group that are voters. A voter is a node whose disk has
+	// stored the document in an earlier election [term] with a majority (see record.Voter).
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
@@ -129,9 +129,9 @@ type pendingWrite struct {
 	persist uint64           // index of the Persist that must succeed before the reply
 	enough  bool             // enough members have confirmed the write
 	effect  effect
-	// unconfirmed is set if the write was applied before the current group agreed on an
-	// election [term]. The write must be stored again with a [stamp] from that term before
-	// it is acknowledged.
+	// The unconfirmed flag is set if the write was applied before the current group agreed on an
+	// election [term]. Such a write is not acknowledged until it has been stored again with a
+	// [stamp] from the new term.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -166,8 +166,8 @@ func (c *Core) Waiting() bool {
 	return c.mode == ModeMeeting || len(c.waits) > 0 || len(c.unstored) > 0 || c.mode == ModeReady && c.compareIn > 0
 }
 
-// AwaitsDisk reports whether the reply to a write, on this node or another, is waiting for
-// this replica's next [Stored] event.
+// AwaitsDisk reports whether any write is waiting for this replica's disk, that is, for its next
+// [Stored] event. The write may come from this node or from another.
 func (c *Core) AwaitsDisk() bool {
 	return c.promiseAt > 0 || c.own.wanted.durable > c.progress().durable ||
 		slices.ContainsFunc(c.waits, func(o *pendingWrite) bool { return o.persist > c.stored })
@@ -258,8 +258,8 @@ func (c *Core) giveUp(id uint64) {
 	c.act(&Answer{ID: id, Err: Unsent("", c.mode == ModeAlone)})
 }
 
-// Unsent returns the error for a write that timed out before it was sent. The argument
-// alone is true if the replica is not in a group.
+// Unsent returns the error for a write that timed out before it was sent. The boolean argument is
+// true if the replica is not in a group.
 func Unsent(op cib.Op, alone bool) error {
 	msg := "Timer expired while earlier requests were being processed: the change was not made"
 	if alone {
@@ -402,9 +402,8 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	}
 	if c.mode == ModeReady && len(ch.Joined) == 0 {
 		c.notice(0, "member left", "members", len(c.members))
-		// A group tag made from the member list alone might not be unique, because the same
-		// members may have formed a group before. Derive the new tag from the current one
-		// instead.
+		// Derive the tag that identifies the new group from the current tag. The member list alone
+		// would not give a unique tag, because the same members may have formed a group before.
 		c.newGroup(deriveTag(c.tag, ch))
 		c.answerCompletedWrites()
 		if c.table.Pending() && c.members[0] == c.self {

@@ -16,9 +16,10 @@
 // disks. An echo is a small cumulative acknowledgement. Normally only the members that follow the origin in
 // the member list send one.
 //
-// When the group shrinks, the remaining members have received the same messages (virtual synchrony). If at
-// least half of the group remains, they stamp and store the unacknowledged writes again. Otherwise those
-// writes fail with an error that says they may be lost.
+// When the group shrinks, the remaining members have received the same messages (virtual
+// synchrony). If at least half of the group remains, the members give the unacknowledged writes a
+// new [stamp] and store them again. Otherwise those writes fail with an error that says they may be
+// lost.
 //
 // # Synchronization
 //
@@ -28,14 +29,14 @@
 // docs/design/cib.md). The status section comes from a running group, because a daemon that has just
 // started knows nothing about the current state of the cluster.
 //
-// The members chosen for the configuration and for the status then send those parts. Writes are held until
-// the transfer is complete. If the group changes before then, the synchronization restarts and each origin
-// resends its held writes. A member whose configuration is replaced logs the difference, and saves its
-// old document if that has changes that the new one lacks.
+// The group chooses one member to send the configuration and one to send the status section. Writes
+// are held until the transfer is complete. If the group changes before then, the synchronization
+// restarts and each member resends its own held writes. A member whose configuration is replaced
+// logs the difference. It also saves its old document if the replacement loses changes.
 //
-// An unresponsive member does not block the others. After a timeout, members that were in a group with it
-// tell the group to synchronize without it. Likewise, the origin of a stalled write asks all members for an
-// echo instead of only its neighbors.
+// An unresponsive member does not block the others. After a timeout, the members that shared an
+// earlier group with it tell the new group to synchronize without it. Likewise, if a write stalls,
+// its sender asks all members to acknowledge it instead of only the usual few.
 //
 // # Protocol versions
 //

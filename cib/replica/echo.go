@@ -34,7 +34,8 @@ type pendingPersist struct {
 	pos   uint64 // position of the write that caused the Persist
 }
 
-// maxUnstored bounds the list of unanswered Persist actions while the disk fails or hangs.
+// maxUnstored limits how many unfinished [Persist] actions are tracked while the disk fails or
+// hangs.
 const maxUnstored = 4096
 
 var errDiskHangs = errors.New("the disk does not answer")
@@ -210,8 +211,8 @@ func (c *Core) appliedByEnough(o *pendingWrite) bool {
 	return needed <= 0
 }
 
-// onEnoughDisks reports whether enough members have stored a write together with its
-// [stamp]. It counts this member's own disk without checking it; the caller does that. It
+// onEnoughDisks reports whether enough members have stored a write together with its [stamp]. It
+// assumes that this member has stored the write, so the caller must check the local disk. It
 // returns an error if the write can never be acknowledged.
 func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
@@ -259,8 +260,8 @@ func (c *Core) requireNewStamps() {
 	}
 }
 
-// requestConfirmation handles the writes that were applied before the group knew whether
-// it had quorum. It asks the members to give those writes a [stamp] and to store them.
+// requestConfirmation asks the members to give the waiting writes a [stamp] and to store them. This
+// is needed for writes that were applied before the group knew whether it had quorum.
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -278,9 +279,9 @@ func (c *Core) requestConfirmation() {
 	}
 }
 
-// onConfirm handles a request to stamp and store the writes that were applied before the
-// current term began. Like a write, the request takes a position in the message order. Every
-// member acknowledges it.
+// onConfirm handles a message from [Core.requestConfirmation]. The message asks the members to give
+// a [stamp] to the writes from before the current election [term], and to store them. The message
+// takes a position in the message order like a write, and every member acknowledges it.
 func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
@@ -310,8 +311,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// onMembersLeft handles the waiting writes when members have left. The members that remain
-// have applied the same writes (virtual synchrony), but may not have stored them yet.
+// onMembersLeft re-evaluates the unacknowledged writes after members have left the group. The
+// remaining members have applied the same writes (virtual synchrony), but may not have stored them
+// yet.
 func (c *Core) onMembersLeft(before []messaging.MemberID) {
 	continuing := 0
 	for _, m := range before {

@@ -51,10 +51,11 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument handles a chosen document that cannot be parsed. All members received the same chunks,
-// so all of them get the error. They must not continue with their own documents, because an outdated one
-// would take part in the next term. The synchronization stalls instead, and [Core.checkSyncProgress]
-// restarts it. Older releases do continue, and the other members of their group have to follow them.
+// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. All
+// members received the same data, so they all get the error. They must not continue with their own
+// documents, because an outdated document would enter the next election [term]. The synchronization
+// therefore stalls until [Core.checkSyncProgress] restarts it. The exception is a group that
+// includes an older release. Older releases do continue, so the other members must continue too.
 func (c *Core) onUnusableDocument(ch choice, err error) {
 	c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
@@ -90,14 +91,15 @@ func (c *Core) adoptRecord(ch choice) {
 		}
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
-	// A loss of quorum may have made the status section outdated, so it is inherited with that section.
+	// Adopt the lostQuorum flag together with the status section, because a loss of quorum may have
+	// made that section outdated.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
 	c.record = merged
 }
 
-// reconcileStatus updates the chosen status section with the ticket revocations and node
-// attributes from other members. It reports whether the result differs from the document
-// that supplied the configuration.
+// reconcileStatus adds the other members' ticket revocations and node attributes to the status
+// section that the synchronization chose. It reports whether the merged document differs from the
+// document of the member that sent the configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged
@@ -108,8 +110,9 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
-// setMergedVersion sets the version of a merged document so that no version number is used for two
-// documents. If a discarded document had a higher version, the merged document gets a version above that.
+// setMergedVersion sets the version of a merged document, so that two different documents never
+// have the same version. If the merge discarded a document with a higher version, the new version
+// is higher still.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {

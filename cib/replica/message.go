@@ -59,10 +59,10 @@ type message struct {
 	// All asks every member to acknowledge this write. Normally only a few members do, but
 	// one of them may hang.
 	All bool `codec:"l,omitempty"`
-	// Out lists the members that have not described their documents in the current
-	// synchronization.
+	// The Out field lists the unresponsive members, which have not described their documents in the
+	// current synchronization.
 	Out []messaging.MemberID `codec:"x,omitempty"`
-	// Speak lists the protocol versions that each member in Out supports.
+	// The Speak field lists the protocol versions that each unresponsive member supports.
 	Speak []protocol.Range `codec:"xs,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
@@ -92,11 +92,12 @@ type statement struct {
 	Version cib.Version `codec:"v"`
 	Digest  string      `codec:"d"` // see [Core.digest]
 	Lineage string      `codec:"l,omitempty"`
-	// Running is set if the member was part of a working group (identified by Lineage)
-	// before this synchronization. Its status section is then up to date.
+	// The Running flag is set if the member was part of a working group before this
+	// synchronization, so that its status section is up to date. The Lineage field identifies that
+	// group.
 	Running bool `codec:"r,omitempty"`
-	// Quorate is set if the document was written with quorum. It is used to rank documents
-	// that have no terms; see [Core.claimsQuorum].
+	// The Quorate flag is set if the document was written with quorum. It is used to rank documents
+	// from older releases, which have no election terms; see [Core.claimsQuorum].
 	Quorate bool `codec:"q,omitempty"`
 	Min     int  `codec:"i"` // range of protocol versions that the member supports
 	Max     int  `codec:"a"`
@@ -109,12 +110,13 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group still has quorum, and made its latest write with
-	// quorum but without a majority. When a two-node cluster splits, both sides may use the
-	// same election term. A merge then prefers the side with Survivor set, which is the one
-	// that was not fenced.
+	// The Survivor flag decides a merge after a two-node cluster has split, because both sides may
+	// have used the same election term. The merge prefers the side that has the flag, since that
+	// side was not fenced. A member sets the flag if its group still has quorum and made its latest
+	// write with quorum but without a majority.
 	Survivor bool `codec:"sv,omitempty"`
-	// LostQuorum is set if the member has been without quorum since its latest term was established.
+	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
+	// began.
 	LostQuorum bool `codec:"lq,omitempty"`
 	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
 	HoldsTicket bool `codec:"ht,omitempty"`

@@ -9,17 +9,20 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// unnamedNode stands for a configured node whose ID is unknown. If corosync.conf has no node list, the
-// ring knows the absent nodes only by their votes. A list of configured nodes has one such entry for each
-// of them, so that its length is always the size of the cluster.
+// unnamedNode is a placeholder for a configured node whose ID is unknown. If corosync.conf has no
+// node list, only the number of missing votes shows that nodes are absent. Lists of configured
+// nodes have one placeholder for each such node, so that their length is always the size of the
+// cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed bounds the unnamed nodes in a list. No ring is large enough to outnumber them.
+// maxUnnamed limits the number of [unnamedNode] placeholders in a list. The limit is safe, because
+// no ring has enough nodes to outvote that many placeholders.
 const maxUnnamed = 1024
 
-// configuredNodes returns the nodes of the cluster. Unless the view names the absent nodes, each missing
-// vote counts as one node. That overestimates the cluster if a node has several votes or a quorum device
-// does not vote, which is safe: a majority of the estimate is also a majority of the real nodes.
+// configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent
+// nodes, each missing vote counts as one node. This gives too many nodes if a node has several
+// votes or a quorum device does not vote. The error is safe, because a majority of the larger
+// number is also a majority of the real nodes.
 func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	var nodes []messaging.NodeID
 	namesAbsent := slices.ContainsFunc(view.Nodes, func(n messaging.Node) bool { return !n.Member })
@@ -32,8 +35,8 @@ func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	return nodes
 }
 
-// countAmong returns how many of the configured nodes are present. A present node that the list does not
-// name takes the place of an unnamed one.
+// countAmong returns how many of the configured nodes are present. A present node that is missing
+// from the configured list still counts if the list has an [unnamedNode] placeholder for it.
 func countAmong(present, configured []messaging.NodeID) int {
 	unnamed := countIn(configured, []messaging.NodeID{unnamedNode})
 	return min(len(present), countIn(present, configured)+unnamed)
@@ -53,7 +56,7 @@ func nodesOf(members []messaging.MemberID) []messaging.NodeID {
 	return slices.Compact(nodes)
 }
 
-// countIn returns the number of nodes that are in both of its arguments.
+// countIn counts the entries of the first list that also occur in the second list.
 func countIn(list, set []messaging.NodeID) int {
 	n := 0
 	for _, id := range list {

@@ -5,8 +5,8 @@ package replica
 
 import "github.com/quorate/quorate/cib"
 
-// outdatedTicks is how many ticks a replica that may be outdated waits for the other replicas
-// before it reports its configuration writes as unsafe.
+// outdatedTicks is how many ticks a possibly outdated replica waits for the other replicas to join.
+// After that, its waiting configuration writes fail with an error that says they may be lost.
 const outdatedTicks = 20
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
@@ -17,16 +17,16 @@ type freshness struct {
 	waited   int // ticks for which a write has waited for the other replicas
 }
 
-// mayBeOutdated reports whether the ring has quorum through nodes whose replicas may have
-// a newer document. This is normal while a cluster starts, because each node joins the ring
-// before its replica joins the group. A merge would discard a write made in this state, so
-// the write must not be acknowledged.
+// mayBeOutdated reports whether a replica outside the group may have a newer document. That is
+// possible if the ring's quorum depends on nodes whose replicas have not joined the group. This
+// state is normal while a cluster starts, because each node joins the ring before its replica joins
+// the group. A write must not be acknowledged in this state, because a merge would discard it.
 func (c *Core) mayBeOutdated() bool {
 	return c.standingOf(c.self) == standingWeak && !c.fresh.upToDate
 }
 
-// checkOutdatedTimeout fails the waiting configuration writes if the missing replicas have
-// not appeared in time.
+// checkOutdatedTimeout limits how long a possibly outdated replica waits for the other replicas to
+// join. After outdatedTicks, it fails the waiting configuration writes.
 func (c *Core) checkOutdatedTimeout() {
 	if !c.mayBeOutdated() || len(c.waits) == 0 {
 		c.fresh.waited = 0

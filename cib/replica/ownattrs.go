@@ -26,8 +26,9 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// Had lists the node's attributes at the time when it lost contact with the joining members.
-	// An attribute that is in Had but not in State has since been deleted.
+	// The Had field lists the names of the attributes that the node had when it lost contact with
+	// the joining members. If a name is in this list but not in the State field, the node has since
+	// deleted the attribute.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
@@ -43,16 +44,17 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
 }
 
-// An attrHistory records which attributes of this node the other nodes may still have. It numbers the
-// occasions on which the replica was separated from other members.
+// An attrHistory records which attributes of this node the other nodes may still have in their
+// documents. Each time this replica is separated from other members, the separation gets the next
+// serial number.
 type attrHistory struct {
 	separations uint64
 	names       map[string]uint64           // the latest separation at which the node had each attribute
 	together    map[messaging.NodeID]uint64 // the latest separation until which each node was in the group
 }
 
-// noteSeparation records this node's attribute names when the replica is separated from some of the
-// members that have shared its status section until now.
+// noteSeparation records the names of this node's current attributes. It is called when this
+// replica is separated from other members, because those members keep a copy of the attributes.
 func (c *Core) noteSeparation(members []messaging.MemberID) {
 	h := &c.had
 	if h.names == nil {
@@ -74,8 +76,9 @@ func (c *Core) noteSeparation(members []messaging.MemberID) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had since it was separated from the
-// members that are joining it. If those members have any other attribute for this node, they set it.
+// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact
+// with the joining members. If those members have any other attribute for this node, they must have
+// set it themselves.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -92,7 +95,8 @@ func (c *Core) ownAttrs() *ownAttrs {
 	own := &ownAttrs{Had: c.hadAttrs()}
 	entries := c.table.Entries()
 	if c.resume != nil {
-		// The public attributes in a snapshot may be older than those of the running members.
+		// Use only the snapshot's private attributes. Its other attributes may be older than those
+		// of the running members.
 		entries = slices.DeleteFunc(slices.Clone(c.resume.Status.Entries), func(e attrs.Entry) bool { return !e.Private })
 	}
 	for _, e := range entries {
@@ -140,9 +144,9 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// mergeOwnAttrs copies a node's own attributes into its node_state and removes those that
-// the node has deleted. It keeps attributes that other nodes added in the meantime. It
-// reports whether it changed state.
+// mergeOwnAttrs copies the attributes that a node reported for itself into its node_state element.
+// It removes the attributes that the node has deleted, and keeps those that other nodes added in
+// the meantime. It reports whether the element changed.
 func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 	values := map[string]string{}
 	for nv := range document.All(own, "nvpair") {
@@ -177,7 +181,7 @@ func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 	return changed
 }
 
-// findOrAddChild returns the child of parent that has the same tag and id as the element model.
+// findOrAddChild returns the child of parent that has the same tag and id as the second argument.
 // It adds such a child if there is none.
 func findOrAddChild(parent, model *etree.Element) *etree.Element {
 	if child := document.ChildWith(parent, model.Tag, "id", document.ID(model)); child != nil {

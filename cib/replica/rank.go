@@ -47,8 +47,8 @@ func (s statements) rank(members []messaging.MemberID) choice {
 			return rec.precedesTerms()
 		})
 	}
-	// The remaining documents have different identities, so their terms cannot be
-	// compared.
+	// The remaining documents have different identities (record.ID), so their election terms cannot
+	// be compared.
 	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
 		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.compareByVersion(a, b))
 	})
@@ -56,12 +56,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether a member's document must win against the document
-// of a node that missed an upgrade, even if the latter has a higher version.
+// succeedsOlderRelease reports whether member m's document must win a merge against a document from
+// an older release, even one with a higher version. The older document comes from a node that
+// missed a software upgrade.
 //
-// Three conditions must hold. First, the member's document was inherited from an older
-// release. Second, it was later written with quorum. Third, it is still current: its group
-// has quorum, or a majority of its voters are present.
+// Three conditions must hold. First, m's document was originally written by an older release.
+// Second, it was later modified with quorum. Third, it is still current: m's group has quorum, or a
+// majority of the document's voters (see record.Voter) are present.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -82,7 +83,8 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	return 2*countAmong(witnesses, rec.Voters) > len(rec.Voters)
 }
 
-// bestOfIdentity chooses among documents that have the same identity, or that all have none.
+// bestOfIdentity returns the member that has the best document. All candidates' documents must have
+// the same identity (record.ID), which may be empty.
 func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.MemberID {
 	members = s.withHighestKey(members, func(st statement) uint64 {
 		if st.Record.ID == "" {
@@ -101,17 +103,18 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
 		})
 	}
-	// A document from the latest election [term] with a majority contains all writes that
-	// earlier majorities acknowledged. Rule out the documents that missed this term, unless
-	// they were written with quorum but without a majority, or were written later under a
-	// different node list.
+	// Rule out the documents that missed the latest election [term] with a majority. A document
+	// from that term already contains every write that earlier majorities acknowledged. Two kinds
+	// of documents are exempt: those written with quorum but without a majority, and those written
+	// later under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// In a two-node cluster, both nodes store every write that a majority acknowledged. If
-	// one node has more writes from the same term, the extra writes were never acknowledged.
-	// They must not win against writes that the other node acknowledged later.
+	// Keep unacknowledged writes from winning a merge in a two-node cluster. In such a cluster, a
+	// majority means that both nodes have stored the write. So if one node has extra writes from
+	// the same election term, those writes were never acknowledged. They must not win against
+	// writes that the other node acknowledged later.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -127,9 +130,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// wroteWithOtherNodeList reports whether member m wrote in a later [term] than each of the given
-// other members, and used a different node list than they did. Majorities of two different
-// node lists need not have a node in common.
+// wroteWithOtherNodeList reports whether member m, compared with each of the other members, wrote
+// in a later election [term] and used a different node list. The node list matters because
+// majorities of two different lists need not have a node in common.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -154,7 +157,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(x.InTerm || x.Quorate || x.HoldsTicket, y.InTerm || y.Quorate || y.HoldsTicket),
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
-			// With two_node, both sides may have quorum, and each counts its own minor terms.
+			// With two_node, both partitions may have quorum. Each then increments the minor number
+			// of its election [term] independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
@@ -168,7 +172,7 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// withHighestKey returns the members whose statements have the highest key.
+// withHighestKey returns the members for which the key function gives the highest value.
 func (s statements) withHighestKey(members []messaging.MemberID, key func(statement) uint64) []messaging.MemberID {
 	var top uint64
 	for _, m := range members {
@@ -191,7 +195,8 @@ func (s statements) compareByVersion(a, b messaging.MemberID) int {
 	)
 }
 
-// countIdentical counts the members that come from the same group as m and have the same document.
+// countIdentical counts the members that have the same document and the same previous group as
+// member m.
 func (s statements) countIdentical(m messaging.MemberID) int {
 	own, n := s[m], 0
 	for _, other := range s {
@@ -202,9 +207,9 @@ func (s statements) countIdentical(m messaging.MemberID) int {
 	return n
 }
 
-// rankLegacy chooses the document in the same way as the older releases that have no
-// terms. It is used while a member runs such a release. Its result must never change,
-// because all members have to make the same choice.
+// rankLegacy chooses the document in the same way as older releases, which have no election terms.
+// It is used while any member runs such a release. The algorithm must never change, because all
+// members have to make the same choice.
 func (s statements) rankLegacy(members []messaging.MemberID) choice {
 	byConfig := func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -277,8 +282,9 @@ func compareBool(a, b bool) int {
 // automaticProperties are the cluster properties that the DC writes into every document.
 var automaticProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"}
 
-// isConfigured reports whether anyone other than the controllers has written to a document.
-// It looks only at the content, so it also works for documents that other releases stored.
+// isConfigured reports whether an administrator or any program other than the controller has
+// written to a document. It looks only at the content, so it also works for documents that other
+// releases stored.
 func isConfigured(root *etree.Element) bool {
 	if client := document.Get(root, "update-client"); client != "" && client != controllerClient {
 		return true

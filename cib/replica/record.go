@@ -46,13 +46,13 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// Weak counts the writes after Index that were made while the ring had quorum but some
-	// of its nodes ran no replica. Such writes belong to no election [term].
+	// The Weak field counts further writes that belong to no election [term]. They were made after
+	// the write numbered Index, while the ring had quorum but some of its nodes ran no replica.
 	Weak uint64 `codec:"w,omitempty"`
 }
 
-// withoutMajority reports whether the write may have been acknowledged without a majority
-// of the replicas. If so, a later majority may not have the write.
+// withoutMajority reports whether the write with this stamp may have been acknowledged by less than
+// a majority of the replicas. A later majority may lack such a write.
 func (s stamp) withoutMajority() bool { return s.Term.Minor > 0 || s.Weak > 0 }
 
 // A segment counts the configuration changes that one group made to the document.
@@ -70,26 +70,25 @@ type record struct {
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
-	// Term is the latest election [term] that a group established while it used this
-	// document.
+	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Voter is set if this replica has stored the document in an election [term] that had a
-	// majority. It is the only field of the record that can differ between the members of a
-	// group.
+	// The Voter flag is set if this replica has stored the document during an election [term] with
+	// a majority. All other fields of the replication record are equal on all members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
 	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
 	// those are not meant to override the documents of other replicas.
 	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
-	// Past counts the configuration changes of the groups before the latest one, oldest
-	// first.
+	// The Past field holds the number of configuration changes that each earlier group made, oldest
+	// group first. It excludes the latest group.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// Denied counts the revocations by replicas that knew of no grant.
+	// The Denied field counts the ticket revocations that a replica applied without knowing that
+	// the ticket was granted (see [denials]).
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 
 	// The fields Written and Last change with each write, so they are stored in Mark.Head.
@@ -145,8 +144,8 @@ func (m Mark) Doubted() Mark {
 	return r.mark()
 }
 
-// precedesTerms reports whether the document came from an older release and has never been
-// used in an election [term].
+// precedesTerms reports whether the document came from an older release, and no group has
+// established an election [term] with it since.
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
@@ -162,8 +161,8 @@ func (r *record) countChange(group string) {
 	r.Last.Count++
 }
 
-// contains reports whether the document is known to have all the changes that the segment s
-// counts.
+// contains reports whether the document is known to include a group's changes. The argument names
+// the group and the number of changes.
 func (r *record) contains(s segment) bool {
 	covers := func(own segment) bool { return own.Group == s.Group && own.Count >= s.Count }
 	return s.Count == 0 || covers(r.Last) || slices.ContainsFunc(r.Past, covers)

@@ -263,13 +263,15 @@ func TestMergePrefersLaterWeakWrite(t *testing.T) {
 	}
 }
 
-// withControl runs a scenario without and with its decisive ingredient.
+// withControl runs a scenario twice: once without the condition under test, as a control, and once
+// with it.
 func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
 	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
 }
 
-// wantKeptIfAcknowledged checks that the client was not told of a success for a write that is gone.
+// wantKeptIfAcknowledged fails the test if a write was acknowledged to the client but is missing
+// from the document.
 func (w *simCluster) wantKeptIfAcknowledged(id string) {
 	w.t.Helper()
 	if w.acked[id] && !has(w.nodes[0].core.Root(), id) {

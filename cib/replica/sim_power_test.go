@@ -28,9 +28,9 @@ type scenario struct {
 	badDisks bool
 	// If noNodeList is set, the cluster is configured only with its expected votes.
 	noNodeList bool
-	// If conflicts is set, two disjoint groups may accept writes with quorum, so a merge
-	// cannot keep all writes. For example, node 2 of a two-node cluster writes while node
-	// 1's replica is down, or nodes are added while others are down.
+	// The conflicts flag allows faults after which two disjoint groups both accept writes with
+	// quorum. A merge then cannot keep all writes. For example, node 2 of a two-node cluster writes
+	// while node 1's replica is down, or nodes are added while others are down.
 	conflicts bool
 }
 
@@ -43,8 +43,8 @@ func (w *simCluster) createResource(n *node) {
 	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data}})
 }
 
-// runRandomSteps runs random steps, so that each node handles its events, messages and disk
-// writes at its own pace.
+// runRandomSteps repeatedly picks a random node and lets it handle an event, a message or a disk
+// write. Each node thus advances at its own pace.
 func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 	for range steps {
 		n := w.nodes[w.rng.IntN(len(w.nodes))]

@@ -45,8 +45,8 @@ func (w *simCluster) remaining(n *node, group []messaging.MemberID) []*node {
 	return slices.DeleteFunc(w.peers(w.part[n.id]), func(p *node) bool { return !slices.Contains(group, p.member) })
 }
 
-// deliverAfterGap delivers the messages that a node sent in its old group, but only to the members that
-// stay in its partition.
+// deliverAfterGap delivers the messages that node n sent in its old group. Only the members that
+// are still in n's partition receive them.
 func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
 	stay := w.remaining(n, group)
 	for _, body := range w.sent[n.id] {
@@ -57,8 +57,9 @@ func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
 	w.sent[n.id] = nil
 }
 
-// loseMessages makes a gap in the messages of each group that has lost members. From some point that no
-// remaining member has reached, the lost members' messages are missing and the others are transitional.
+// loseMessages simulates message loss in each group that has lost members. It picks a point in the
+// message order that no remaining member has reached. After that point, it drops the departed
+// members' messages and marks all other messages as transitional.
 func (w *simCluster) loseMessages(before map[messaging.NodeID][]messaging.MemberID) {
 	for _, n := range w.nodes {
 		if !w.lossy || n.core == nil {
@@ -89,7 +90,8 @@ func (n *node) trailingMessages() int {
 	return len(n.inbox)
 }
 
-// openGap keeps only those of a node's last count messages that one of the senders sent.
+// openGap drops messages from the end of a node's inbox. Of the last count messages, it keeps only
+// those from the listed senders, and marks them as transitional.
 func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	w.hadGap = w.hadGap || count > 0
 	tail := n.inbox[len(n.inbox)-count:]
@@ -102,7 +104,8 @@ func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	}
 }
 
-// checkDisks notes a write that has just been acknowledged with quorum, if a majority could lack it.
+// checkDisks is called when a write has been acknowledged with quorum. It records the write if so
+// few disks have it that a later majority could miss it.
 func (w *simCluster) checkDisks(id string) {
 	if !w.checksDisks {
 		return

@@ -68,7 +68,8 @@ type simCluster struct {
 	counted map[string]bool
 	// hadGap is set once messages have been lost or have become transitional.
 	hadGap bool
-	// If releases is set, each starting node picks one of these protocol ranges at random.
+	// The releases field lists ranges of protocol versions. If it is not empty, each node picks one
+	// range at random when it starts.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
@@ -547,9 +548,10 @@ func (w *simCluster) lostWrites() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
-// checkCount verifies that increments apply at most once, and exactly once if acknowledged. The exception
-// is the documented one: if a crashed node returns with a stamp that the others missed, its configuration may
-// replace theirs, and the remembered results are then dropped.
+// checkCount verifies that each increment was applied at most once, and exactly once if it was
+// acknowledged. There is one documented exception. A crashed node may return with a write that the
+// other nodes missed. Its configuration may then replace theirs, which drops the results that are
+// remembered for deduplicating retries.
 func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries

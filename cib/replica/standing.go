@@ -48,9 +48,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's view of the ring to the group, unless the view is older
-// than the group. Sending a view that is newer than the group is harmless: the group will
-// have changed by the time the report arrives, so the members ignore the report.
+// reportRing sends this member's view of the ring to the group. It skips a view from an older ring
+// than the group's. A view from a newer ring is harmless, because the group changes before the
+// report arrives and the members then ignore the report.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
@@ -73,10 +73,11 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.answerCompletedWrites()
 }
 
-// decisiveReport returns the report that determines the group's standing. Any member's report may be late,
-// so the order of arrival means nothing. The latest ring counts. Within it, a report of quorum counts,
-// because a member that has lost quorum affects only its own writes (see [Core.standingOf]). Among
-// different node lists, the longest is the safest.
+// decisiveReport returns the ring report that determines what kind of quorum the group has. The
+// order of arrival is ignored, because any report may be late. Reports about the newest ring are
+// preferred. Among those, a report of quorum wins, because a member's loss of quorum affects only
+// its own writes (see [Core.standingOf]). Any remaining tie goes to the longest node list, which is
+// the safest.
 func (c *Core) decisiveReport(latest *ringReport) *ringReport {
 	var reports []*ringReport
 	for _, m := range c.members {
@@ -89,7 +90,8 @@ func (c *Core) decisiveReport(latest *ringReport) *ringReport {
 	})
 }
 
-// adoptReport starts a new quorum state if the report changes the standing or the node list.
+// adoptReport updates the group's quorum state from a ring report. It does nothing if the kind of
+// quorum and the node list are unchanged.
 func (c *Core) adoptReport(report *ringReport) {
 	next := c.standingIn(report)
 	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
@@ -121,8 +123,9 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// standingOf returns the standing of a member's writes, on which all members agree. It is the group's
-// standing, except that only the member itself can declare that it has no quorum.
+// standingOf returns the kind of quorum that applies to a member's writes. All members compute the
+// same result. It is normally the group's kind of quorum. However, a member counts as having no
+// quorum only if it has reported that itself.
 func (c *Core) standingOf(m messaging.MemberID) standing {
 	switch report := c.reports[m]; {
 	case report != nil && !report.Quorate:
@@ -133,13 +136,15 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether a write with the given standing either gets a stamp or is known to get none.
+// isDecided reports whether it is known yet if a write gets a [stamp]. The argument is the kind of
+// quorum that applies to the write.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }
 
-// mayAcknowledge reports whether this member may acknowledge configuration writes. After it has gained
-// quorum, it must wait until the group has received its report, and has stamped the waiting writes.
+// mayAcknowledge reports whether this member may acknowledge configuration writes. A member that
+// has just gained quorum must wait until the group has received its ring report and has given the
+// waiting writes a [stamp].
 func (c *Core) mayAcknowledge() bool {
 	s := c.standingOf(c.self)
 	gainedQuorum := s == standingNone && c.ring != nil && c.ring.Quorate

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A stall of the ring outlasts quorum.lease, so every node loses quorum and regains it in the
-// same ring. Node 3's cibd is slow: it reports the loss after the others have reported the
-// recovery, and hangs before it reports its own recovery. Nodes 1 and 2 have quorum and
-// store a write. After a power failure, node 3 starts first and is written to without quorum.
+// The ring stalls for longer than quorum.lease, so every node loses quorum and regains it without a
+// membership change. Node 3's cibd is slow. It reports the loss of quorum after the other nodes
+// have reported the recovery, and then hangs. Nodes 1 and 2 have quorum and store a write. After a
+// power failure, node 3 starts first and accepts a write without quorum.
 func TestLateQuorumReportDoesNotLeaveWriteUnstamped(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -59,8 +59,9 @@ func TestLateQuorumReportDoesNotLeaveWriteUnstamped(t *testing.T) {
 	})
 }
 
-// A node makes a change without quorum. It then gains quorum without a majority and acknowledges the same
-// request again, which changes nothing. The other nodes have a later major term, but no later write.
+// A node makes a change without quorum, and then gains quorum without a majority. It receives the
+// same request again and acknowledges it, although the request now changes nothing. Meanwhile the
+// other nodes have established a later election term with a majority, but have made no later write.
 func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
 	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
 	retry := write
@@ -96,7 +97,8 @@ func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
 			alone.asked[alone.next+1] = "again"
 			w.request(alone, tc.second)
 			w.drain()
-			// A weak replica that may be outdated stamps the write, but does not acknowledge it.
+			// If some nodes in the ring run no replica, this replica may be outdated. It then gives
+			// the write a stamp, but does not acknowledge it.
 			if got := w.safe["again"]; got == tc.weak {
 				t.Fatalf("the second request was acknowledged: %t", got)
 			}

@@ -22,9 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// unsent holds the description of this member's document until the description is sent.
-	// If this member has a snapshot, it first waits for the other members that the snapshot
-	// lists.
+	// The unsent field holds the description of this member's document until the description is
+	// sent. A member that resumes from a snapshot delays sending until the other members of its
+	// previous group have joined.
 	unsent *statement
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice
@@ -163,13 +163,14 @@ func (c *Core) tryChoose() {
 	c.sendParts(ch)
 }
 
-// checkSyncProgress handles a stalled synchronization. If a transfer has stalled, it
-// restarts the transfer. If members have not described their documents, it sends a message
-// that tells the group to continue without them. All members receive that message at the
-// same position, so an unresponsive member reaches the same result when it resumes.
+// checkSyncProgress handles a stalled synchronization. If the transfer of the chosen document has
+// stalled, it restarts the transfer. If some members have not described their documents, it tells
+// the group to continue without them. All members receive that instruction at the same position in
+// the message order, so an unresponsive member reaches the same result when it resumes.
 //
-// Only a member that was in a group with all the unresponsive members may send the message, because it has
-// received every write that they can have acknowledged (virtual synchrony). Without this rule:
+// A member may give that instruction only if it was in a group with all the unresponsive members.
+// Only such a member is sure to have every write that they acknowledged (virtual synchrony).
+// Without this rule:
 //
 //  1. Nodes 1 and 2 change the configuration while node 3 is down.
 //  2. Both hang, and node 3 starts with its old document and joins them.
@@ -207,9 +208,9 @@ func (c *Core) checkSyncProgress() {
 	}
 }
 
-// speakFor repeats this member's statement with a lower protocol version, if an unresponsive member needs
-// one. The negotiation considers only the versions that responsive members offer, and would otherwise
-// exclude that member.
+// speakFor keeps the version negotiation from excluding an unresponsive member. The negotiation
+// considers only the protocol versions that responsive members offer. So if an unresponsive member
+// needs a lower version, this member sends its [statement] again and offers that version.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max
@@ -251,8 +252,8 @@ func (c *Core) allStatesEqual() bool {
 	return true
 }
 
-// offersSnapshot reports whether the member has state from a snapshot. The member's digest
-// does not cover that state.
+// offersSnapshot reports whether a member has restored state from a snapshot. The digest that the
+// member sends does not cover that state.
 func (s *statement) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
 }

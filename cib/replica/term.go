@@ -19,22 +19,25 @@ type quorumState struct {
 	standing standing
 	nodes    []messaging.NodeID // the configured nodes; see [unnamedNode]
 	term     term               // the proposed term, for standingQuorum and standingMajority
-	// promises has an entry for each member that has answered the proposal: true if it stored the term.
+	// The promises map holds each member's answer to the proposed election [term]. The value is
+	// true if the member has stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// minor is the election [term] that the group agreed on while it had quorum but no
-	// majority. It is kept while some nodes in the ring have no replica in the group,
-	// because a restarting node joins the ring before its replica joins the group.
+	// The minor field is the election [term] that the group agreed on while it had quorum but no
+	// majority. The term stays valid while some nodes in the ring have no replica in the group.
+	// That state is normal during a restart, because a node joins the ring before its replica joins
+	// the group.
 	minor term
-	// stamped is set if the document has been stamped in this state and has not changed since.
+	// The stamped flag is set if the document got a [stamp] under this quorum state and has not
+	// changed since.
 	stamped bool
 }
 
 // hasTerms reports whether the group's protocol version supports election terms.
 func (c *Core) hasTerms() bool { return c.negotiated.version >= versionTerms }
 
-// setQuorumState replaces the quorum state. A write is acknowledged only under the state in which it was
-// stamped, so the waiting writes need new stamps.
+// setQuorumState replaces the quorum state. The waiting writes then need a new [stamp], because a
+// write may be acknowledged only under the quorum state in which it got its stamp.
 func (c *Core) setQuorumState(next quorumState) {
 	c.auth, c.promiseAt = next, 0
 	c.requireNewStamps()
@@ -50,10 +53,10 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm stops stamping and acknowledging configuration writes. It is called when this
-// replica may have missed writes. Otherwise its write index could overtake that of the
-// members that left, and a merge could drop a write that they acknowledged. A new group
-// always forms after this call.
+// leaveTerm stops this replica from giving configuration writes a [stamp] and from acknowledging
+// them. It is called when the replica may have missed writes. If the replica continued, its
+// document could appear newer than those of the departed members, and a merge could drop a write
+// that they acknowledged. A new group always forms after this call.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
@@ -75,10 +78,10 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if len(voters) == 0 || 2*countAmong(witnesses, voters) > len(voters) {
 		return true
 	}
-	// Most of the previous voters have lost their disks or were removed from the node list,
-	// and a removed voter may still have a newer document. The group therefore counts as a
-	// majority only if all configured nodes are present. It must also include all previous
-	// voters, or have written to the document since its last majority.
+	// Most of the previous voters have lost their disks or were removed from the node list. A
+	// removed voter may still have a newer document. The group therefore counts as a majority only
+	// if all configured nodes are present. In addition, either all previous voters must be present,
+	// or the document must have been written since it last had a majority.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
@@ -145,10 +148,10 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many disks must store a write or a [term]. The first result is
-// the normal number. The second is the minimum, which applies if all other disks have
-// failed. If the group has a majority, both numbers are large enough to overlap with any
-// later majority.
+// disksNeeded returns how many members must store a write or an election [term] on disk. The first
+// result applies normally. The second result is a lower number that is enough if all other disks
+// have failed. If the group has a majority, both numbers guarantee that any later majority includes
+// one of those disks.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -170,11 +173,10 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// In a two-node cluster, a majority acknowledges a write only after both nodes have
-		// stored it. If this node has no write from the last proposed [term], then no write
-		// from that term was acknowledged by a majority. Advance the stamp to that term, so
-		// that the other node's unacknowledged writes cannot win against this one in a
-		// merge.
+		// Advance the stamp to the last proposed election [term] if this node of a two-node cluster
+		// has no write from that term. A majority needs both nodes, so no write from that term was
+		// acknowledged by a majority. The new stamp keeps the other node's unacknowledged writes
+		// from winning a merge against this write.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -183,9 +185,11 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	}
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether it stamped the
-// document. Such a write is acknowledged because of an earlier change, which may have been made without
-// quorum. A major term protects the whole document in a merge, but otherwise only a stamp does.
+// stampUnchanged updates the document's [stamp], if necessary, after a configuration write that
+// changed nothing. It reports whether it did. Such a write repeats an earlier change, and that
+// change may have been made without quorum. The stamp keeps a merge from discarding the change. No
+// stamp is needed in an election [term] with a majority, because such a term protects the whole
+// document.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	s := c.standingOf(origin)
 	needed := !c.auth.stamped && (s == standingWeak || s == standingQuorum && c.auth.established)
@@ -195,10 +199,10 @@ func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	return needed
 }
 
-// claimsQuorum returns the Quorate flag that this member sends during a synchronization.
-// Older releases rank documents by this flag first and by version second, and set the flag
-// whenever have-quorum is true. This release is stricter, because have-quorum does not
-// show which replicas have the document.
+// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older
+// releases rank documents by this flag first and by version second. They set the flag whenever
+// have-quorum is true. This release sets it less often, because have-quorum does not show which
+// replicas have the document.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false

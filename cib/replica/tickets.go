@@ -25,8 +25,8 @@ func ticketsOf(root *etree.Element) *etree.Element {
 	return document.Child(document.Child(root, "status"), "tickets")
 }
 
-// updatedFrom returns the ticket grants in a document. Grants that are already in g keep their
-// names. The name of each new grant is derived from seed.
+// updatedFrom returns the ticket grants in a document. Each grant has a unique name. A grant that
+// is already in g keeps its name, and a new grant gets a name derived from the seed argument.
 func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	next := grants{}
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -43,22 +43,22 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
-// denials counts the revocations of tickets for which the replicas knew of no grant, because they had lost
-// their status section. Another partition may still have a grant. The key names the ticket and the node
-// that made the revocation, so that two partitions never increment the same count. The map is never
-// modified once it is in use.
+// denials counts the revocations of tickets that the replicas did not know to be granted. This
+// happens when the replicas have lost their status section, while another partition may still hold
+// the ticket. Each key combines the ticket and the revoking node, so that two partitions never
+// increment the same count. The map is never modified once it is in use.
 type denials map[string]uint64
 
 // maxDenials bounds the number of keys in a denials map.
 const maxDenials = 1024
 
-// with returns the counts after another revocation of a ticket by a node.
+// with returns a copy of d that counts one more revocation of the ticket by the node.
 func (d denials) with(ticket string, node messaging.NodeID) denials {
 	key := fmt.Sprint(shortHash(ticket), ".", node)
 	return d.union(denials{key: d[key] + 1})
 }
 
-// union returns the higher count for each key.
+// union merges two sets of revocation counts. For each key, it keeps the higher count.
 func (d denials) union(other denials) denials {
 	if len(other) == 0 {
 		return d
@@ -73,7 +73,7 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// exceed reports whether d has a revocation of the ticket that known lacks.
+// exceed reports whether d counts a revocation of the ticket that the other map lacks.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -84,9 +84,9 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// trackTickets records the ticket grants that a write created or revoked. The write is identified by its
-// origin and sequence number, because its position is ambiguous after a gap. It reports whether the write
-// revoked a ticket.
+// trackTickets records the ticket grants that a write created or revoked, and reports whether the
+// write revoked a ticket. It identifies the write by sender and sequence number, because positions
+// in the message order are ambiguous after messages were lost.
 func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq uint64) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false
@@ -112,9 +112,10 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// isOutdated reports whether the cluster has continued without the member that supplies the status
-// section. The other members may have begun to revoke its tickets before they lost power. A later minor
-// term alone does not show this, because with two_node the member may have kept quorum too.
+// isOutdated reports whether the status section that a merge chose is outdated, because the cluster
+// has continued without the member that supplies it. The other members may then have begun to
+// revoke that member's tickets before they lost power. A later election [term] without a majority
+// is not enough evidence, because with two_node both sides may have kept quorum.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if !source.Running || source.InTerm || own.ID != c.record.ID {
@@ -123,9 +124,10 @@ func (c *Core) isOutdated(source statement) bool {
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
 }
 
-// revokeEndedGrants revokes a ticket in a merged document if any member knows that the ticket's grant has
-// ended, or knows of a revocation that the source of the status section has not seen. If the status section
-// is outdated, it revokes all tickets. It reports whether it changed root.
+// revokeEndedGrants revokes the tickets in a merged document that should no longer be granted, and
+// reports whether it changed the document. A ticket is revoked in three cases: a member knows that
+// the grant has ended; a member knows of a revocation that the supplier of the status section
+// missed; or the status section is outdated.
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {

@@ -20,8 +20,8 @@ type errorCounter struct {
 
 func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
 
-// A status write declares a namespace prefix on the section, which the write does not copy.
-// An outdated node then joins.
+// A status write declares a namespace prefix on its <status> element, but the declaration is not
+// copied into the document. An outdated node then joins and must be able to synchronize.
 func TestOutdatedNodeSynchronizesAfterStatusWriteWithNamespace(t *testing.T) {
 	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
 		w := newRunningCluster(t, 3, nil)

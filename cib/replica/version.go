@@ -41,9 +41,9 @@ type negotiation struct {
 	refused []messaging.MemberID
 }
 
-// negotiateVersion finds the highest protocol version that all members support. If there
-// is no such version, it picks the one that the most running members with quorum support.
-// A tie is broken by counting all running members, and then by counting all members.
+// negotiateVersion finds the highest protocol version that all members support. If there is no such
+// version, it picks the version with the most supporters. It first counts only running members with
+// quorum. To break a tie, it counts all running members, and then all members.
 func negotiateVersion(
 	members []messaging.MemberID,
 	supportedBy map[messaging.MemberID]protocol.Range,

@@ -46,8 +46,8 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 		return out.Result, c.effectWithoutChange(m.Req), nil
 	}
 	revoked := c.trackTickets(old, from, m.Seq)
-	// A merge prefers a document that has received writes. The controllers' own writes are
-	// not counted, because every new DC repeats them.
+	// Give the write a stamp, so that a merge prefers this document. The controllers' own writes
+	// get no stamp, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.stampWrite(from)
 		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
@@ -67,8 +67,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	return out.Result, affectsStatus, nil
 }
 
-// effectWithoutChange classifies a write that changed nothing. Its reply may still have to wait for the
-// disks, because it may repeat a configuration change or a revocation that is not stored yet.
+// effectWithoutChange determines what a write that changed nothing must wait for. The reply may
+// still have to wait for the disks, because the write may repeat a configuration change or a ticket
+// revocation that is not stored yet.
 func (c *Core) effectWithoutChange(req *sentRequest) effect {
 	if req.Section != "status" {
 		return effectOfRepetition(req)
@@ -87,13 +88,15 @@ func (a *cachedResult) effectOfRetry(m *message) effect {
 	return effectOfRepetition(m.Req)
 }
 
-// statusPath matches the XPath expressions that evidently select only within the status section.
+// statusPath matches XPath expressions that clearly cannot select anything outside the status
+// section.
 var statusPath = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^/+(cib/+)?(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)([/\[]|$)`)
 })
 
-// effectOfRepetition classifies a write that changed nothing and waits for the disks. It counts as a
-// configuration write unless it evidently says nothing about the configuration.
+// effectOfRepetition classifies a write that changed nothing but must still wait for the disks. The
+// write counts as a repeated configuration change, unless it clearly does not concern the
+// configuration. A dry run and a status write are examples of the latter.
 func effectOfRepetition(req *sentRequest) effect {
 	if req.Section == "status" || req.DryRun || req.Op == cib.OpSync || req.XPath != "" && statusPath().MatchString(req.XPath) {
 		return needsStorage
@@ -101,8 +104,9 @@ func effectOfRepetition(req *sentRequest) effect {
 	return repeatsConfig
 }
 
-// checkReadable refuses a write whose result could not be parsed, if the group may have a member of an
-// older release. That member would apply the write, although the others refuse it.
+// checkReadable refuses a write that would produce an unparsable document. The check runs only if
+// the group may include an older release. A member with that release would apply the write, while
+// all other members refuse it.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil

@@ -20,9 +20,9 @@ type Values = map[string]string
 // cluster_property_set or utilization. A set whose rule is false is skipped. If a name
 // occurs more than once, the value that is read first wins.
 //
-// The set whose ID equals the argument first is read before all others. The other sets
-// follow by descending score. If two sets have equal scores, the later one in the document
-// is read first. Pacemaker does the same, although its manual says the opposite.
+// The argument first is the ID of a set that is read before all others. The remaining sets follow
+// by descending score. If two sets have equal scores, the later set in the document takes
+// precedence. Pacemaker does the same, although its manual says the opposite.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {
 	if parent == nil {
 		return

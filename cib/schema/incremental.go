@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Books is an index of the IDs that a valid CIB defines and refers to. It lets the next version be
-// validated by checking only the elements that changed.
+// A Books value indexes the IDs that a valid CIB defines and refers to. With this index, the next
+// version of the CIB can be validated by checking only the elements that changed.
 type Books struct {
 	with string
 	at   version
@@ -63,9 +63,9 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	return d.apply, !v.full() && d.isConsistent()
 }
 
-// changedChildren reduces a resources or constraints section to the children that have
-// changed. The unchanged children need no new check, because these sections allow any
-// number of children of each kind. For other elements, the result is e itself.
+// changedChildren returns a copy of a resources or constraints section that has only the changed
+// children. The unchanged children need no new check, because these sections allow any number of
+// children of each kind. Any other element is returned as it is.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e
@@ -87,8 +87,9 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// counter returns a function that adjusts the ID counts for one element. The
-// function adds the given amount for each ID that the element defines or refers to.
+// counter returns a function that updates the ID counts for an element. For each ID that the
+// element defines or refers to, the count changes by the argument of counter: +1 for an added
+// element and -1 for a removed one.
 func (d *delta) counter(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
 		if isInStatus(above, e) {

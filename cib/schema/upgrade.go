@@ -26,9 +26,8 @@ type Upgraded struct {
 	From, To string
 	// Notes describe what was dropped or should be reviewed. Each begins with "WARNING:" or "INFO:".
 	Notes []string
-	// If the upgrade failed, Faults holds the validation errors, and Stuck names the
-	// newest schema that the upgrade reached. Stuck is "" if the CIB is not valid in any
-	// schema.
+	// The Faults field holds the validation errors of a failed upgrade. The Stuck field then names
+	// the newest schema that the upgrade reached, or is "" if the CIB is not valid in any schema.
 	Faults []Fault
 	Stuck  string
 }
@@ -59,9 +58,8 @@ func (s *step) isNeeded(root *etree.Element) bool {
 // transformation only if the CIB would otherwise be invalid or change its meaning. It does
 // not modify root.
 //
-// A CIB that already has the given schema or a newer one, or that has
-// validate-with="none", is returned unchanged. A CIB without validate-with is assumed to
-// have the schema that [Of] returns.
+// A CIB is returned unchanged if it already has the target schema or a newer one, or if it has
+// validate-with="none". If validate-with is missing, [Of] determines the CIB's schema.
 func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	with := Of(root)
 	if !has(root, "validate-with") {

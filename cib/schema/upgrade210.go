@@ -17,10 +17,11 @@ import (
 type renaming struct {
 	old  string
 	name string // the new name; "" drops the setting
-	// onlyValues restricts the renaming to certain values, separated by '|'. In a
-	// table of renamings, unrestricted entries must come last.
+	// onlyValues restricts the renaming to settings with one of these values, which are separated
+	// by '|'. In a table of renamings, the entries without such a restriction must come last.
 	onlyValues string
-	// prefix restricts the renaming to values that have this prefix and no comma. The prefix is removed.
+	// The prefix field restricts the renaming to settings whose value starts with this string and
+	// contains no comma. The upgrade removes the string from the value.
 	prefix string
 	value  string // the new value; "" keeps the old one
 	where  string // the section that the setting moves to
@@ -283,8 +284,8 @@ func (u *upgrader210) upgradeProperties() {
 	}
 }
 
-// addMissing adds settings to the first attribute set that has no rule. It skips a setting
-// that is already present in any set that has no rule.
+// addMissing adds settings to the first meta_attributes set that has no rule. Only sets without a
+// rule are considered, and a setting that one of them already has is skipped.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}

@@ -80,7 +80,8 @@ func unconditionalMetaNames(rsc *etree.Element) map[string]bool {
 // several operations have one, the last wins. Next come the operations' meta-attributes, and
 // then their instance attributes.
 //
-// If hasOwn is true, the resource has its own "requires" setting, and the result is nil.
+// The argument hasOwn is true if the resource already has its own "requires" setting. The result is
+// then nil.
 func convertRequires(rsc *etree.Element, ops []*etree.Element, hasOwn bool) []*etree.Element {
 	if hasOwn {
 		return nil

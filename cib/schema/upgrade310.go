@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// copies marks each element that the upgrade added, or that it put in place of
-	// a reference. At the end of the upgrade, a marked element is turned into a reference
-	// if another element has the same ID.
+	// The copies map marks the elements that the upgrade added, including the expansions of id-ref
+	// references. At the end of the upgrade, a marked element becomes a reference if another
+	// element has the same ID.
 	copies  map[*etree.Element]bool
 	changed bool
 }
@@ -69,7 +69,7 @@ func replace(old *etree.Element, with ...*etree.Element) {
 
 func drop(e *etree.Element) { e.Parent().RemoveChild(e) }
 
-// cloneAsCopy clones an element and marks the clone as a copy.
+// cloneAsCopy clones an element, and marks the clone and its descendants in u.copies.
 func (u *upgrader310) cloneAsCopy(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
 	walkTree(c, func(k *etree.Element) { u.copies[k] = true })

@@ -133,8 +133,8 @@ func isInStatus(above document.Trail, e *etree.Element) bool {
 	return len(above) == 1 && e.Tag == "status" || len(above) > 1 && above[1].Tag == "status"
 }
 
-// checkElement checks one element without its descendants. It calls the given function for each
-// child that the schema allows in the element.
+// checkElement checks one element without its descendants. It passes each child that the schema
+// allows to the callback.
 func (v *validator) checkElement(e *etree.Element, below func(*etree.Element)) {
 	def, ok := elements()[e.FullTag()]
 	if !ok {
@@ -190,8 +190,8 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.schemaSuffix(def.children[child.FullTag()].in)
 }
 
-// schemaSuffix returns a suffix for an error message that names the current schema. The
-// argument gives the schemas that allow the rejected construct. The suffix is "" if the
+// schemaSuffix returns a suffix such as " (by schema pacemaker-3.0)" for an error message. The
+// argument is the range of schemas that allow the rejected construct. The suffix is "" if the
 // choice of schema is not the cause of the error.
 func (v *validator) schemaSuffix(in span) string {
 	if in == (span{}) || in.has(v.v) {

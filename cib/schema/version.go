@@ -68,8 +68,7 @@ func Of(root *etree.Element) string {
 	return Latest()
 }
 
-// Signs reports whether a schema allows the given attribute, such as update-origin, on the
-// cib element.
+// Signs reports whether a schema allows an attribute, such as update-origin, on the <cib> element.
 func Signs(with, attribute string) bool {
 	v := slices.Index(schemaNames, with)
 	a, ok := elements()["cib"].attrs[attribute]

@@ -63,8 +63,8 @@ type Trial struct {
 	undo string
 }
 
-// Begin returns a copy of the changed document, with an added record that allows a
-// rollback to the original document.
+// Begin starts a confirmed commit. It takes the documents from before and after a change, and
+// returns a copy of the changed document with a rollback record added.
 func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	if _, ok := Pending(before); ok {
 		return nil, ErrPending
@@ -164,8 +164,8 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.guardedPatchset(root, next), lost, nil
 }
 
-// guardedPatchset returns a patchset that turns the first document into the second, but
-// applies only while this commit is unconfirmed.
+// guardedPatchset returns a patchset that turns the first document into the second. Applying the
+// patchset fails once this commit has been confirmed or rolled back.
 //
 // The patchset's first step moves the seal (see the package comment) to its current
 // position. That step changes nothing, but fails if the seal is gone. A version check is

@@ -48,7 +48,8 @@ const (
 	MayRun Kind = "may-run"
 )
 
-// A Ground records what is known about the resource on one node.
+// A Ground is one entry of a [Certificate]. It states what is known about the resource on one node,
+// and the evidence for that.
 type Ground struct {
 	Node     string
 	Kind     Kind

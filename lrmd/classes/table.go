@@ -31,8 +31,8 @@ type Table struct{ rows []Row }
 // Of returns a table with the given rows.
 func Of(rows ...Row) *Table { return &Table{rows} }
 
-// Gated returns a copy of the table that calls the given function before each agent run.
-// If the function returns an error, the run is canceled. Use the copy only to run agents.
+// Gated returns a copy of the table that calls the gate function before it runs any agent. If that
+// function returns an error, the agent does not run. Use the copy only to run agents.
 func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 	rows := slices.Clone(t.rows)
 	for i, r := range rows {

@@ -45,10 +45,10 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// Own runs fence agents in this process if the executor does not respond or
-	// is too old to run them. (After an upgrade, the old executor keeps running until the
-	// node is restarted.) Without this fallback, the cluster could neither fence nor
-	// recover.
+	// The Own field is a fallback that runs fence agents in this process. It is used if the
+	// executor does not respond or is too old to run fence agents. (After an upgrade, the old
+	// executor keeps running until the node is restarted.) Without the fallback, the cluster could
+	// neither fence nor recover.
 	//
 	// Agents run this way have only this process's privileges. Those are enough for fence
 	// devices that are reached over the network.

@@ -35,7 +35,7 @@ type Subject struct {
 	Double   *Double
 }
 
-// Test runs the suite. It calls the given function to create a new Subject for each test.
+// Test runs the suite. For each test, it calls its function argument to create a new [Subject].
 func Test(t *testing.T, open func(t *testing.T) Subject) {
 	for name, f := range map[string]func(*testing.T, *session){
 		"WatchDeliversResult":                  testWatchDeliversResult,

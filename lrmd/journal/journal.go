@@ -55,17 +55,18 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// Running lists the agent processes that may still be running. Rewriting the
-	// file loses the link between a process and its operation. A process from before a
-	// rewrite therefore stays listed until the next rewrite, even if its operation has
-	// ended.
+	// The Running field lists the agent processes that may still be running. A process that was
+	// started before the file was last rewritten stays listed until the next rewrite, even if its
+	// operation has ended. The reason is that a rewrite does not record which operation a process
+	// belongs to.
 	Running []agents.Process
-	// Unfinished identifies the unfinished operations if the journal had no room for them.
-	// They have no parameters, and serve only to find their agents.
+	// The Unfinished field lists the operations without a result, if the journal had no room for
+	// their full records. The entries have no parameters. They serve only to find the agent
+	// processes of those operations.
 	Unfinished []queue.Pending
-	// Gap is set if any line other than an incomplete last line is unreadable. That line
-	// may have recorded the start of any resource, so the Strays field then lists every
-	// resource in the journal as possibly running.
+	// The Gap flag is set if the journal has an unreadable line, not counting an incomplete last
+	// line. The unreadable line may have recorded the start of any resource. The Strays field
+	// therefore lists every resource in the journal as possibly running.
 	Gap bool
 }
 
@@ -169,8 +170,9 @@ func (j *Journal) Rewrite(s State) error {
 	return fmt.Errorf("journal: %w", err)
 }
 
-// reduced returns what the next executor needs most: the agents that it has to kill, and
-// the resources that may be active or have to stay blocked.
+// reduced returns a smaller state for use when the journal is short of space. It keeps only the
+// agents that the next executor must kill, and the resources that may be active or must stay
+// blocked.
 func (s State) reduced() State {
 	for _, p := range s.Once {
 		p.Op = lrmd.Op{Resource: p.Op.Resource, Agent: p.Op.Agent, Action: p.Op.Action}

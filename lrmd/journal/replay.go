@@ -171,8 +171,9 @@ func (s State) records() []record {
 	for _, p := range s.Running {
 		recs = append(recs, record{Process: &p}) // recorded under run number 0, which is never marked as ended
 	}
-	// The instances follow the results, which alone may give an outdated picture. They are
-	// also the first to be lost if only a part of the records fits on the disk.
+	// Write the list of active resources after the operation results, so that it overrides any
+	// outdated state that the results imply. If the disk has room for only some of the records,
+	// this list is then the first to be lost.
 	for _, i := range s.Instances {
 		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}

@@ -51,9 +51,9 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// published is a copy of the state, so that the State method need not lock
-	// mu. Locking could deadlock: the Released callback runs with mu held and may wait for
-	// a goroutine that is calling State.
+	// The published field is a copy of the server's state, so that the State method need not lock mu.
+	// Locking could deadlock, because the Released callback runs with mu held and may wait for a
+	// goroutine that is calling State.
 	published atomic.Pointer[state]
 
 	mu              sync.Mutex

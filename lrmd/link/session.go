@@ -101,8 +101,7 @@ func (s *Session) Open(to Service) (net.Conn, error) {
 	return stream, nil
 }
 
-// Serve passes each stream that the peer opens to the given function, until the session
-// ends.
+// Serve calls the handler function for each stream that the peer opens, until the session ends.
 func (s *Session) Serve(take func(Service, net.Conn)) {
 	defer s.Close()
 	for {

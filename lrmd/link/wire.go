@@ -41,8 +41,9 @@ type request struct {
 }
 
 type answer struct {
-	// Hold says which cluster node controlled the remote node when the request was checked.
-	// The request was granted if this field equals the Hold in the request.
+	// The Hold field names the cluster node that controlled the remote node when the request was
+	// checked. The request was granted if the request and the reply have the same value in this
+	// field.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

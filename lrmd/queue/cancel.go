@@ -87,9 +87,10 @@ func (e *entry) finalCanceledResult(r lrmd.Result) lrmd.Result {
 	return r
 }
 
-// Forget cancels a resource's recurring and pending operations and deletes its history.
-// An empty name selects all resources. A running one-shot operation continues, and its
-// result is reported and remembered. A resource that may be active becomes a stray.
+// Forget cancels a resource's recurring and pending operations and deletes its history. An empty
+// name selects all resources. A running one-shot operation continues, and its result is reported
+// and remembered. If the resource may be active, it is listed in the Strays field of
+// [lrmd.Snapshot].
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
 	if name == "" {
@@ -144,8 +145,9 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 }
 
-// cancelDelayed cancels the one-shot operations that would keep a stop waiting for their start
-// delay. A demotion stays, because it must precede the stop.
+// cancelDelayed cancels a resource's one-shot operations that are waiting for their start delay, so
+// that they do not hold up a stop. A demote operation is not canceled, because it must precede the
+// stop.
 func (c *Core) cancelDelayed(now time.Duration, name string) {
 	for _, e := range slices.Clone(c.resource(name).queue) {
 		if e.phase == delayed && e.op.Action != "demote" {

@@ -13,8 +13,8 @@ import (
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// instances returns the resources that may be active. The state of an older release has only
-// results and strays.
+// instances returns the resources that may be active. It also derives them from the Results and
+// Strays fields, because older releases do not save the Instances field.
 func (s Saved) instances() lrmd.Instances {
 	m := lrmd.Instances{}
 	for _, r := range s.Results {
@@ -25,12 +25,13 @@ func (s Saved) instances() lrmd.Instances {
 	return m
 }
 
-// checkProbe turns a probe's "not installed" or "invalid parameter" into a failure if the
-// resource is known to have been active here. The scheduler takes those two results to mean
-// "stopped", and would start a second copy. After a failure it stops the resource first.
+// checkProbe prevents a failed probe from causing a second copy of a resource to start. The
+// scheduler takes the probe results "not installed" and "invalid parameter" to mean "stopped". If
+// the resource is known to have been active on this node, checkProbe turns these results into a
+// failure. The scheduler then stops the resource before it starts another copy.
 //
-// The result stands once a probe or stop has failed, so that a cleanup can release a resource
-// whose software is really gone.
+// Once a probe or stop has failed, later probe results are left unchanged. A cleanup can thus
+// release a resource whose software has really been removed.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	i := c.instances[res.Op.Resource]
 	unchecked := res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam

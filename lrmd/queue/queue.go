@@ -47,7 +47,7 @@ const (
 
 var phaseNames = map[phase]string{delayed: "delayed", queued: "queued", running: "running", waiting: "waiting"}
 
-// An entry is one accepted operation.
+// An entry holds the scheduling state of one operation in the queue.
 type entry struct {
 	call     int
 	op       lrmd.Op
@@ -57,9 +57,9 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// cancelled is set if a recurring operation was canceled during a run. replaced is set
-	// if a new operation with the same key arrived during a run; the new operation runs
-	// next.
+	// The cancelled flag is set if a recurring operation was canceled while its agent was running.
+	// The replaced flag is set if a new operation with the same key arrived during that time. The
+	// new operation then runs next.
 	cancelled, replaced bool
 	// If forgotten is set, the result of the current run is not added to the history.
 	forgotten bool
@@ -191,7 +191,8 @@ func (c *Core) add(now time.Duration, op lrmd.Op) {
 	}
 }
 
-// delay makes e wait for its start delay. Later operations never overtake a one-shot operation.
+// delay makes an operation wait for its start delay. A one-shot operation keeps its place in the
+// resource's queue meanwhile, so that later operations cannot overtake it.
 func (c *Core) delay(now time.Duration, e *entry) {
 	e.phase = delayed
 	c.arm(e, now+e.op.StartDelay)

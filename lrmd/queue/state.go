@@ -18,9 +18,9 @@ import (
 // stopped or crashed.
 const LostReason = "the executor was restarted before the operation ended"
 
-// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot
-// operations are reported as lost, and recurring operations resume immediately. One that
-// has no result yet waits for its start delay again, because the remaining time is unknown.
+// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot operations
+// are reported as lost, and recurring operations resume immediately. However, a recurring operation
+// without a result waits for its whole start delay again, because the remaining time is unknown.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall
 	c.instances = s.instances()
@@ -121,8 +121,8 @@ func (c *Core) Saved() Saved {
 // Left returns the state to pass to the next executor after a clean shutdown.
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
-// WithoutResults returns a state without any results, so that all resources are probed
-// again. It keeps the last call ID and the resources that may be active or blocked.
+// WithoutResults returns a copy of the state without operation results, so that all resources are
+// probed again. The copy keeps the last call ID and the resources that may be active or blocked.
 func (s Saved) WithoutResults() Saved {
 	m := s.instances()
 	for _, p := range s.Once {

@@ -64,12 +64,13 @@ type Save struct{ Change Change }
 
 // A Change is an update to the state that survives a crash of the executor.
 type Change struct {
-	// Accepted is a newly accepted operation, and CallID is its call ID.
+	// The Accepted field holds an operation that was just added to the queue. The CallID field
+	// holds the call ID of that operation.
 	Accepted *lrmd.Op
 	CallID   int
 	// Result is a result to add to the history.
 	Result *lrmd.Result
-	// Dropped is set if the operation with this CallID ended without a result.
+	// The Dropped flag is set if the operation named by the CallID field ended without a result.
 	Dropped bool
 	// Forgotten names a resource whose history was deleted.
 	Forgotten string

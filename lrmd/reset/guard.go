@@ -127,8 +127,9 @@ func (g *Guard) saveLocked() error {
 	return err
 }
 
-// Watch starts monitoring the SBD disks configured in v, if any. It blocks until resources
-// may run. While it blocks, it periodically passes the reason to the callback.
+// Watch starts monitoring the SBD disks that the variables in v configure, if any. It blocks until
+// the node may run resources. While it blocks, it periodically tells the callback what it is
+// waiting for.
 //
 // The returned function stops the monitoring. The watchdog then stays armed, unless the
 // controller has left the cluster.
@@ -164,8 +165,9 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// createWatcher creates the SBD watcher. After an executor restart, it uses the saved
-// settings instead of those in v if the cluster still relies on the previous watcher.
+// createWatcher creates the SBD watcher from the variables in v. If the executor has restarted and
+// the cluster still relies on the previous watcher, the new watcher uses the previous watcher's
+// saved settings instead.
 func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

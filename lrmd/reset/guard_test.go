@@ -74,9 +74,8 @@ func (m *machine) start() error {
 	return err
 }
 
-// advance advances the fake clock by d. Twice per simulated second, it calls the
-// given functions, which play the controller. It then checks whether and how the machine
-// was reset.
+// advance advances the fake clock by d, and then checks whether and how the machine was reset. The
+// optional functions simulate the controller, and are called twice per simulated second.
 func (m *machine) advance(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {

@@ -14,8 +14,9 @@ const (
 	sbdUser
 )
 
-// A claim is the deadline of one of the watchdog's two users. The machine must be reset at
-// that deadline unless the user renews the claim. The zero value has no deadline.
+// A claim holds the watchdog deadline that the controller or the SBD watcher has requested. The
+// machine must be reset at that deadline unless the claim is renewed. The zero value has no
+// deadline.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
@@ -24,9 +25,9 @@ type claims [2]claim
 // It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
 // the reset past a deadline.
 //
-// If both the controller and the SBD watcher have a claim, the device gets one second less
-// than the shorter timeout. That margin is needed because the two renew their claims at
-// different times.
+// If both the controller and the SBD watcher use the watchdog, the result is one second less than
+// the shorter of their timeouts. That margin is needed because they feed the watchdog at different
+// times.
 func (c claims) timeoutToFeed(now time.Duration) (time.Duration, bool) {
 	a, b := c[controllerUser].timeout, c[sbdUser].timeout
 	timeout := max(a, b)

@@ -5,9 +5,9 @@ package runner
 
 import "context"
 
-// Release deletes the whole operation history, like Forget with an empty name.
-// Snapshots list each resource that may still be active in the Strays field until the
-// resource has a new result or the machine reboots.
+// Release deletes the operation history of all resources, like [Executor.Forget] with an empty
+// name. A resource that may still be active is then listed in the Strays field of [lrmd.Snapshot].
+// It stays listed until it has a new result or the machine reboots.
 func (e *Executor) Release(ctx context.Context) error {
 	return e.runInLoop(ctx, func() { e.apply(e.core.Release(e.cfg.Clock.Now())) })
 }

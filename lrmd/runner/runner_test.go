@@ -365,8 +365,8 @@ func TestVersion1JournalIsIgnored(t *testing.T) {
 	}
 }
 
-// copyJournal copies a journal as a crash would leave it. The given function can edit each
-// line.
+// copyJournal copies a journal in the state in which a crash would leave it. Each line is passed
+// through the callback, which may modify it.
 func copyJournal(t *testing.T, dir string, change func(line string) string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "journal"))

@@ -35,8 +35,8 @@ type pollInstruction struct {
 	pause time.Duration
 }
 
-// The Then method resumes the goroutine that polls the disk. That goroutine performs the
-// write w (if not nil), sleeps for the given pause, and reads the disk again.
+// The Then method resumes the goroutine that polls the disk. The goroutine writes w to the disk
+// unless w is nil. It then sleeps for the duration pause and reads the disk again.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- pollInstruction{w, pause} }
 
 // Poll repeatedly reads a node's slot on each device until ctx is done.
