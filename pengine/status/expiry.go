@@ -25,7 +25,7 @@ func (h *entry) checkExpiry() bool {
 	var unexpired Score
 	if limit := h.failureTimeout(); limit > 0 {
 		if ran, ok := unixAttr(h.xml, "last-rc-change"); ok {
-			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing()
+			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing() && !h.isStillFailing()
 			var last time.Time
 			unexpired, last = c.FailCount(h.n, r, FailEffective, h.xml)
 			due := last.Add(limit + time.Second)
@@ -80,6 +80,25 @@ func (h *entry) waitsForFencing() bool {
 	}
 	n := h.c.FindNode(h.r.ID)
 	return n != nil && !n.RemoteFenced
+}
+
+// isStillFailing reports whether the latest news of the resource on the node is the failure of a recurring
+// operation that is still running. The resource's failures cannot expire then. Expiry would delete the
+// only record of that failure, and the operation does not report the same result twice.
+//
+// Pacemaker lets such a failure expire. For compatibility, the result is always false for a CIB that
+// comes from Pacemaker.
+func (h *entry) isStillFailing() bool {
+	op := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_failure_0")
+	if op == nil || h.r.Is(InMaintenance) || h.n.Maintenance || !h.c.IsRunByQuorate() {
+		return false
+	}
+	failure, ok := h.c.newEntry(h.r, h.n, op)
+	if !ok || failure.intervalMS == 0 || failure.isSuperseded() {
+		return false
+	}
+	latest := document.ChildWith(op.Parent(), "lrm_rsc_op", "id", failure.key)
+	return (latest == nil || NewerOp(latest, op) <= 0) && h.r.Operation(failure.task, failure.intervalMS, false) != nil
 }
 
 // paramsChanged reports whether the resource's configured parameters differ from those recorded in
