@@ -99,6 +99,9 @@ func (l *machine) ackAfter(key string) func(cib.Version, error) {
 func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 	t := l.NextToken()
 	l.answers[t] = func(err error, _ int) {
+		if err == nil && l.leaving {
+			err = errors.New(l.name + " is leaving the cluster, so no probe could restore the history")
+		}
 		if err != nil {
 			then(cib.Version{}, err)
 			return

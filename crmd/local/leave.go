@@ -4,13 +4,16 @@
 package local
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
 )
 
 // This file handles the clean exit of the controller. If resources stay active, as in maintenance
@@ -41,9 +44,34 @@ func (l *Node) leaveWith(why string, err error) {
 		return
 	}
 	l.leaving = true
+	l.recordUnprobed()
 	l.departure = &departure{why: why, err: err, until: l.Now.Mono + retractionTimeout}
 	l.retractIfDetaching()
 	l.continueDeparture()
+}
+
+// recordUnprobed records a failure of each resource that may be active although its history has been
+// erased. No probe can run once the node has left, so the other nodes would otherwise start the resource.
+func (l *Node) recordUnprobed() {
+	agents := map[string]lrmd.Agent{}
+	for _, id := range l.strays {
+		if i, known := l.history.Instance(id); known {
+			agents[id] = i.Agent
+		}
+	}
+	for _, r := range l.history.Unconfirmed() {
+		agents[r.ID] = r.Agent
+	}
+	for _, id := range slices.Sorted(maps.Keys(agents)) {
+		if !l.isStray(id) {
+			continue
+		}
+		i, _ := l.history.Instance(id)
+		l.calls++
+		res := history.MadeUpFailure(id, agents[id], i.Params, l.calls, l.Now.Wall, l.Cfg.NewID())
+		res.ExitReason = "the node left before a probe, and the resource may still be active"
+		l.record(res)
+	}
 }
 
 func (l *Node) retractIfDetaching() {
