@@ -26,10 +26,9 @@ import (
 // erases the only record of the migration. The DC therefore deletes the resource's history
 // on the target. The scheduler then probes the resource there before starting it anywhere.
 
-// unprobedAttr is a node_state attribute on the source node of a migration. It lists the
-// migrations whose history on the target still has to be deleted, as space-separated
-// RESOURCE=TARGET pairs. The next DC reads the list and completes the deletions.
-const unprobedAttr = "unprobed_migrations"
+// unprobedAttr lists the migrations whose history on the target still has to be deleted. The
+// next DC reads the list and completes the deletions.
+const unprobedAttr = status.UnprobedMigrationsAttr
 
 // A migration is a live migration whose source was lost.
 type migration struct {
@@ -205,6 +204,8 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 		return true
 	case node == nil || !node.Online() || s.joins.phase(node.Member) != join.Confirmed:
 		return false
+	case remote != "" && history.IsPending(history.Last(s.HistoryOf(node.UUID(), remote))):
+		return false // the node is not connected yet, and would write the history back
 	}
 	s.Log(step.Warn, "the source of a migration has lost its history; probing the target", "resource", m.resource, "target", m.target)
 	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)

@@ -5,6 +5,7 @@ package status
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -46,7 +47,32 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 // IsRecordedStopped reports whether a node's history shows that a primitive is not running there.
 // It also works for a node whose history was not unpacked.
 func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
-	ops, _, stop := SortedHistory(c.History(n.Name, r.PrintableID()))
+	history := c.History(n.Name, r.PrintableID())
+	return showsStopped(history) && !c.isOutdated(history, n)
+}
+
+// UnprobedMigrationsAttr is a node_state attribute on the source node of interrupted migrations. It lists
+// the migrations whose target has yet to be probed, as space-separated RESOURCE=TARGET pairs.
+const UnprobedMigrationsAttr = "unprobed_migrations"
+
+// isOutdated reports whether a resource's history on a remote node shows it as stopped, although an
+// interrupted migration may have brought it there since. The DC deletes such a history, but it cannot
+// do so while the node is not connected.
+func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
+	if !n.RemoteInUse {
+		return false
+	}
+	for state := range document.Children(c.statusXML, "node_state") {
+		list := document.Get(state, UnprobedMigrationsAttr)
+		if list != "" && slices.Contains(strings.Fields(list), document.ID(history)+"="+n.Name) {
+			return showsStopped(history)
+		}
+	}
+	return false
+}
+
+func showsStopped(history *etree.Element) bool {
+	ops, _, stop := SortedHistory(history)
 	return len(ops) > 0 && !slices.ContainsFunc(ops[stop+1:], func(op *etree.Element) bool {
 		return !isProbeEntry(op) || ExitCode(intAttr(op, "rc-code", 0)) != ExitNotRunning
 	})
