@@ -120,6 +120,9 @@ func (w *world) maintenance(l Line) {
 func (w *world) standby(l Line) {
 	m := w.pickNode(l.text("node", "dc"))
 	w.configureFor(l, func(on bool) (string, string) {
+		if !m.configured {
+			return "", "" // The tools refuse a node that was removed. Merging its entry would add it again.
+		}
 		var x xmlText
 		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
 		x.pair(m.name, "standby", fmt.Sprint(on))
