@@ -61,8 +61,12 @@ var deviceParameters = []Option{
 
 // deviceActions lists the actions of fence agents, each with a phrase for use in descriptions.
 var deviceActions = []struct{ name, noun string }{
-	{"reboot", "a reboot"}, {"off", "turning off"}, {"on", "turning on"},
-	{"list", "a list action"}, {"monitor", "a monitor action"}, {"status", "a status action"},
+	{"reboot", "a reboot"},
+	{"off", "turning off"},
+	{"on", "turning on"},
+	{"list", "a list action"},
+	{"monitor", "a monitor action"},
+	{"status", "a status action"},
 }
 
 // actionParameters returns the options pcmk_ACTION_action, pcmk_ACTION_timeout and pcmk_ACTION_retries.

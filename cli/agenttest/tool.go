@@ -35,13 +35,15 @@ type settings struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "agent", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t := &testRun{io: io, took: map[step]time.Duration{}}
-		cmd := &cobra.Command{Use: "agent test AGENT [NAME=VALUE…]", Short: short, Args: cobra.ArbitraryArgs,
+		cmd := &cobra.Command{
+			Use: "agent test AGENT [NAME=VALUE…]", Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, words []string) error {
 				if err := t.parse(words); err != nil {
 					return err
 				}
 				return t.run(ctx)
-			}}
+			},
+		}
 		fs := cmd.Flags()
 		fs.StringVarP(&t.name, "name", "n", "agent-test", "resource `name` to pass to the agent")
 		fs.DurationVarP(&t.timeout, "timeout", "t", 0, "`time` limit for each action, instead of the one that the "+

@@ -27,8 +27,10 @@ func Tools() []cli.Tool {
 		{Name: "corosync-cmapctl", Short: "show and set keys of the configuration map", Run: runCmapctl},
 		{Name: "corosync-cpgtool", Short: "list process groups", Run: runCpgtool},
 		{Name: "corosync-keygen", Short: "generate the secret key that the nodes of a cluster share", Run: runKeygen},
-		{Name: "corosync-qdevice-net-certutil",
-			Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil},
+		{
+			Name:  "corosync-qdevice-net-certutil",
+			Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil,
+		},
 		{Name: "corosync-qdevice-tool", Short: "show the arbitration device of this node", Run: runQdeviceTool},
 		{Name: "corosync-qnetd-certutil", Short: "create an arbitration server's certificates, and sign those of " +
 			"clusters", Dir: "bin", Run: runQnetdCertutil},

@@ -49,8 +49,19 @@ func configureLevel() *level {
 			run:     defineHandler(k.Name),
 		})
 	}
-	l.commands = append(l.commands,
-		command{
+	l.commands = slices.Concat(l.commands, editCommands(), reviewCommands())
+	for _, c := range operatingLevels() {
+		if c.name == "template" || c.name == "history" {
+			l.commands = append(l.commands, c)
+		}
+	}
+	return l
+}
+
+// editCommands returns the commands that show and change the objects of the configuration.
+func editCommands() []command {
+	return []command{
+		{
 			name:  "monitor",
 			usage: grammar.MonitorUsage,
 			short: "add a monitor to a primitive",
@@ -58,39 +69,45 @@ func configureLevel() *level {
 				return c.AddMonitor(append([]string{"monitor"}, args...))
 			}),
 		},
-		command{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: defineHandler("xml")},
-		command{
+		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: defineHandler("xml")},
+		{
 			name:  "show",
 			usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
 			short: "show objects",
 			run:   show,
 		},
-		command{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
-		command{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", run: filter},
-		command{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", run: load},
-		command{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
-		command{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
-		command{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", run: rename},
-		command{
+		{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
+		{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", run: filter},
+		{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", run: load},
+		{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
+		{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
+		{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", run: rename},
+		{
 			name:  "modgroup",
 			usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}",
 			short: "change the members of a group",
 			run:   modgroup,
 		},
-		command{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
-		command{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", run: erase},
-		command{
+		{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
+		{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", run: erase},
+		{
 			name:  "default-timeouts",
 			usage: "PRIMITIVE…",
 			short: "set operation timeouts to the values that the agent advises",
 			run:   defaultTimeouts,
 		},
-		command{name: "get-property", usage: "[-t] PROPERTY…", short: "show the value of a cluster property", run: getProperty},
-		command{name: "schema", usage: "[NAME]", short: "show or choose the schema", run: schemaCommand},
-		command{name: "upgrade", usage: "[force]", short: "upgrade the configuration to the newest schema", run: upgrade},
-		command{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
-		command{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
-		command{
+		{name: "get-property", usage: "[-t] PROPERTY…", short: "show the value of a cluster property", run: getProperty},
+		{name: "schema", usage: "[NAME]", short: "show or choose the schema", run: schemaCommand},
+		{name: "upgrade", usage: "[force]", short: "upgrade the configuration to the newest schema", run: upgrade},
+	}
+}
+
+// reviewCommands returns the commands that check, commit and undo changes, and the sublevels.
+func reviewCommands() []command {
+	return []command{
+		{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
+		{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
+		{
 			name:      "ptest",
 			aliases:   []string{"simulate"},
 			usage:     simulateUsage,
@@ -98,54 +115,48 @@ func configureLevel() *level {
 			checkArgs: true,
 			run:       simulateHandler(true),
 		},
-		command{
+		{
 			name:      "validate-all",
 			usage:     "RESOURCE…",
 			short:     "ask the agents to validate the parameters of resources",
 			checkArgs: true,
 			run:       validateAll,
 		},
-		command{
+		{
 			name:      "rsctest",
 			usage:     "RESOURCE… [NODE…]",
 			short:     "start, monitor and stop resources on each node, bypassing the cluster",
 			checkArgs: true,
 			run:       rsctest,
 		},
-		command{
+		{
 			name:      "graph",
 			usage:     "[dot [FILE [FORMAT]]]",
 			short:     "draw the configuration with Graphviz",
 			checkArgs: true,
 			run:       drawGraph,
 		},
-		command{name: "diff", short: "show the uncommitted changes", checkArgs: true, run: showDiff},
-		command{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
-		command{name: "confirm", short: "confirm a commit that was made with --confirm", checkArgs: true, run: confirmCommit},
-		command{
+		{name: "diff", short: "show the uncommitted changes", checkArgs: true, run: showDiff},
+		{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
+		{name: "confirm", short: "confirm a commit that was made with --confirm", checkArgs: true, run: confirmCommit},
+		{
 			name:      "undo",
 			usage:     "[VERSION]",
 			short:     "undo the last commit, or the change that produced VERSION",
 			checkArgs: true,
 			run:       undo,
 		},
-		command{
+		{
 			name:  "log",
 			usage: "[VERSION]",
 			short: "show the history of configuration changes, newest first",
 			run:   toolHandler("cib", "log"),
 		},
-		command{name: "assist", short: "shortcuts for common configuration tasks", level: assistLevel},
-		command{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
-		command{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
-		command{name: "ra", short: "resource agents", level: raLevel},
-	)
-	for _, c := range operatingLevels() {
-		if c.name == "template" || c.name == "history" {
-			l.commands = append(l.commands, c)
-		}
+		{name: "assist", short: "shortcuts for common configuration tasks", level: assistLevel},
+		{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
+		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
+		{name: "ra", short: "resource agents", level: raLevel},
 	}
-	return l
 }
 
 // beginConfigure reads the configuration and starts a session. While a commit awaits confirmation,

@@ -24,7 +24,16 @@ import (
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
-	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: withArgumentChecks([]command{
+	return &level{
+		name:     "resource",
+		short:    "resources: start, stop, move, clean up",
+		commands: withArgumentChecks(append(resourceControlCommands(), resourceDetailCommands()...)),
+	}
+}
+
+// resourceControlCommands returns the commands that list, start, stop, move and clean up resources.
+func resourceControlCommands() []command {
+	return []command{
 		{
 			name:    "status",
 			aliases: []string{"list"},
@@ -89,6 +98,12 @@ func resourceLevel() *level {
 			short:   "clear the operation history and probe again",
 			run:     cleanResource("--refresh"),
 		},
+	}
+}
+
+// resourceDetailCommands returns the commands that inspect a resource or change its attributes.
+func resourceDetailCommands() []command {
+	return []command{
 		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("--locate")},
 		{
 			name:  "why",
@@ -138,7 +153,7 @@ func resourceLevel() *level {
 			short: "manage parameters that are stored outside the configuration",
 			run:   resourceSecret,
 		},
-	})}
+	}
 }
 
 func resourceStatus(ctx context.Context, sh *shell, args []string) error {

@@ -32,11 +32,13 @@ type options struct {
 func Tools(find Finder) []cli.Tool {
 	return []cli.Tool{{Name: "init", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options
-		cmd := &cobra.Command{Use: "init [HOST…]", Short: short, Args: cobra.ArbitraryArgs,
+		cmd := &cobra.Command{
+			Use: "init [HOST…]", Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, hosts []string) error {
 				o.nodes = append(o.nodes, hosts...)
 				return o.run(ctx, io, find)
-			}}
+			},
+		}
 		fs := cmd.Flags()
 		fs.StringVarP(&o.name, "name", "n", "", "`name` of the cluster")
 		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host` to include; root must be able to reach it by ssh")

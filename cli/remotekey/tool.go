@@ -29,7 +29,8 @@ const authkeyBytes = 256
 // Tools returns the "quorate remote" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "remote", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
-		cmd := &cobra.Command{Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs,
+		cmd := &cobra.Command{
+			Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, words []string) error {
 				files := link.FilesOf(io.Paths, io.Env)
 				switch strings.Join(words, " ") {
@@ -39,7 +40,8 @@ func Tools() []cli.Tool {
 					return failed(printFingerprint(io, files))
 				}
 				return exit.Errorf(exit.Usage, "quorate remote: expected authkey or fingerprint")
-			}}
+			},
+		}
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }

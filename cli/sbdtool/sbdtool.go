@@ -42,10 +42,12 @@ type tool struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "sbd", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t, def := tool{IO: io}, sbd.DefaultTimeouts()
-		cmd := &cobra.Command{Use: "sbd " + verbs, Short: short, Args: cobra.ArbitraryArgs,
+		cmd := &cobra.Command{
+			Use: "sbd " + verbs, Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, words []string) error {
 				return t.run(ctx, words)
-			}}
+			},
+		}
 		fs := cmd.Flags()
 		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; up to three times")
 		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()),

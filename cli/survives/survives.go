@@ -37,10 +37,12 @@ type options struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options
-		cmd := &cobra.Command{Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs,
+		cmd := &cobra.Command{
+			Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs,
 			RunE: func(_ *cobra.Command, ids []string) error {
 				return o.run(ctx, io, ids)
-			}}
+			},
+		}
 		fs := cmd.Flags()
 		fs.StringVarP(&o.ring, "config", "c", "", "take votes and links from this `file` instead of the node's corosync.conf")
 		fs.StringSliceVarP(&o.require, "require", "r", nil,

@@ -80,7 +80,8 @@ type objectTemplate struct {
 }
 
 func objectTemplates(p *view.Picture) map[string]objectTemplate {
-	var nodes, services, inRoles, inActions, roles []string
+	roles := roleIDs(p)
+	var nodes, services, inRoles, inActions []string
 	for _, n := range p.Nodes {
 		nodes = append(nodes, n.Name)
 	}
@@ -89,14 +90,6 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 		if s.Promotable {
 			inRoles, inActions = append(inRoles, s.ID+":Promoted"), append(inActions, s.ID+":promote")
 		}
-	}
-	for _, g := range p.Grants() {
-		if g.Kind == "role" {
-			roles = append(roles, g.ID)
-		}
-	}
-	one := func(label string, of ...string) *Field {
-		return &Field{Label: label, Choices: append([]string{}, of...)}
 	}
 	score := func(v string) *Field {
 		return &Field{
@@ -111,26 +104,26 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 		Lines: true,
 		Help:  "Resource names separated by spaces. Resources in parentheses do not depend on each other, for example: disk ( web mail ) address",
 	}
-	kind := one("Kind", "Mandatory", "Optional", "Serialize")
+	kind := choiceField("Kind", "Mandatory", "Optional", "Serialize")
 	kind.Value = kind.Choices[0]
 	return map[string]objectTemplate{
 		"location": {
 			"a location constraint",
 			"constraints",
 			"location %s %s %[4]s: %[3]s",
-			[]*Field{one("Service", services...), one("Node", nodes...), score("100")},
+			[]*Field{choiceField("Service", services...), choiceField("Node", nodes...), score("100")},
 		},
 		"colocation": {
 			"a colocation constraint",
 			"constraints",
 			"colocation %s %[4]s: %[2]s %[3]s",
-			[]*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")},
+			[]*Field{choiceField("Service", inRoles...), choiceField("Runs with", inRoles...), score("INFINITY")},
 		},
 		"order": {
 			"an order constraint",
 			"constraints",
 			"order %s %[4]s: %[2]s %[3]s",
-			[]*Field{one("First", inActions...), one("Then", inActions...), kind},
+			[]*Field{choiceField("First", inActions...), choiceField("Then", inActions...), kind},
 		},
 		"colocation-set": {
 			"a colocation constraint with resource sets",
@@ -143,7 +136,7 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 			"a ticket constraint",
 			"constraints",
 			"rsc_ticket %s %s: %s loss-policy=%s",
-			[]*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")},
+			[]*Field{{Label: "Ticket"}, choiceField("Service", inRoles...), choiceField("Without the ticket", "stop", "demote", "freeze", "fence")},
 		},
 		"group": {
 			"a group",
@@ -162,9 +155,25 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 				Help:  "read, write or deny, each followed by xpath:PATH, ref:ID or type:ELEMENT",
 			}},
 		},
-		"user":       {"a user", "acls", "acl_target %s %s", []*Field{one("Role", roles...)}},
-		"user-group": {"a user group", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
+		"user":       {"a user", "acls", "acl_target %s %s", []*Field{choiceField("Role", roles...)}},
+		"user-group": {"a user group", "acls", "acl_group %s %s", []*Field{choiceField("Role", roles...)}},
 	}
+}
+
+// roleIDs returns the IDs of the access control roles.
+func roleIDs(p *view.Picture) []string {
+	var roles []string
+	for _, g := range p.Grants() {
+		if g.Kind == "role" {
+			roles = append(roles, g.ID)
+		}
+	}
+	return roles
+}
+
+// choiceField returns a field in which the user selects one of the choices.
+func choiceField(label string, choices ...string) *Field {
+	return &Field{Label: label, Choices: append([]string{}, choices...)}
 }
 
 func (f *Form) object(src Source, q url.Values) error {

@@ -148,8 +148,10 @@ func levelKind(l *etree.Element) string {
 	if document.Get(l, "target") != "" {
 		return byName
 	}
-	return strings.Join([]string{document.Get(l, "target-pattern"), document.Get(l, "target-attribute"),
-		document.Get(l, "target-value")}, "\x00")
+	return strings.Join([]string{
+		document.Get(l, "target-pattern"), document.Get(l, "target-attribute"),
+		document.Get(l, "target-value"),
+	}, "\x00")
 }
 
 func levelMatches(root, l *etree.Element, target string) bool {

@@ -41,11 +41,13 @@ func New(cfg Config) *Table {
 		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
 	})
 	return Of(
-		Row{"ocf", ocfClass{Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
+		Row{"ocf", ocfClass{
+			Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
 				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
-			}}},
+			},
+		}},
 		Row{"lsb", scripts},
 		Row{"service", service.New(scripts, units)},
 		Row{"systemd", units},
