@@ -130,7 +130,7 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 			// If a resource is ordered after a clone, the order applies only to the clone
 			// instance that the resource is colocated with.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
-			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.stopping && !m.fencingStatus.falselyFenced
+			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.fencingStatus.falselyFenced
 			if inTheWay && (o == m || !then.spec.beside && canWait) {
 				w.fail("G1", "a resource was stopped under one that depends on it",
 					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)

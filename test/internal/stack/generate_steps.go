@@ -178,7 +178,7 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).withArg("for", g.maybeOneOf(25, g.pickDuration()))
 	case "hang":
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
-			withArg("for", oneOf(g, "500ms", "3s", "10s", "30s"))
+			withArg("for", oneOf(g, "500ms", "2500ms", "3s", "7s", "10s", "13s", "19s", "30s"))
 	case "crash-loop":
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
 			withArg("lives", g.maybeOneOf(50, "20ms", "1s", "10s")).withArg("down", g.maybeOneOf(20, "0s", "5s")).
