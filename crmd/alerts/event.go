@@ -115,9 +115,8 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 
 // isTriggeredBy reports whether an event triggers the alert.
 //
-// A discarded configuration is a special case. The cluster reports it as an attribute
-// event, which alerts do not receive by default. That event therefore also goes to alerts
-// that select node events.
+// When the cluster discards a configuration, it reports an attribute event. Alerts do not receive
+// attribute events by default, so this event also goes to the alerts that select node events.
 func (a *alert) isTriggeredBy(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]

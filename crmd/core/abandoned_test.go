@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster in which a fence device has just switched off the DC.
-// The fencing began while that node was partitioned from the others. The partition healed
-// while the device was running, and the node became the DC again. The device answers 20 s
-// later.
+// abandonFencing returns a cluster in which a fence device has just switched off the DC. The
+// fencing began while the DC's node was cut off by a network partition. The partition healed while
+// the device was running, and the target became the DC again. The device reports its result 20 s
+// after it has acted.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = formedCluster(t, 2, fencedConfig())

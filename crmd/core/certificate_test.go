@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// checkNoRefusal fails the test if a controller refuses a certificate, unless the test injects
-// wrong plans. A refusal keeps the cluster safe, but it would hide a bug in the DC or the
-// scheduler.
+// checkNoRefusal fails the test if a controller rejects the safety certificate of an action. A
+// rejection keeps the cluster safe, but it would hide a bug in the DC or the scheduler. Tests that
+// inject faulty plans are exempt.
 func (c *cluster) checkNoRefusal(l step.Log) {
 	if l.Msg == "certificate refused" && !c.faultyPlans {
 		c.check.violation = fmt.Sprint("a certificate was refused: ", l.Attrs)

@@ -294,8 +294,8 @@ func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 	}
 }
 
-// A result can arrive while its node joins a new DC, after the node has reported its history and before the CIB
-// shows that history.
+// A node that joins a new DC reports its operation history, and the CIB shows that history a little
+// later. An operation result that arrives in between must not be lost.
 func TestAResultDuringAJoinIsNotLost(t *testing.T) {
 	here := ""
 	for _, r := range all {

@@ -75,8 +75,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusableNames returns the names of the given daemons whose outage has lasted for at least
-// the given duration.
+// unusableNames returns a space-separated list of the daemons whose outage has reached the time
+// limit. It considers only the daemons that the caller lists.
 func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -200,9 +200,10 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// requestOwnFencing asks the DC to fence this node. The controller also exits, in case the DC
-// cannot fence it. Exiting alone is not enough: if the faulty daemon works between its
-// crashes, the restarted controller joins again before the node counts as lost.
+// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. The
+// controller also exits, in case the DC cannot fence the node. Exiting alone is not enough, because
+// a crashing daemon may work between its crashes. The restarted controller would then rejoin before
+// the node counts as lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -221,9 +222,9 @@ func (c *Core) requestOwnFencing(names string) {
 	}
 }
 
-// reportDaemons logs a change in the set of unusable daemons, and asks the DC to record
-// the set in the status section. The node's own CIB daemon may be unusable, so the node
-// writes the set itself only while an older release keeps it from sending the request.
+// reportDaemons logs any change in the list of unusable daemons, and asks the DC to write the list
+// to the status section. The DC does the write because this node's CIB daemon may be unusable. If a
+// member runs an older release that lacks this request, the node writes the list itself.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {

@@ -39,8 +39,8 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 }
 
 func TestCleanShutdownClearsWatchdog(t *testing.T) {
-	// Each node leaves in turn, so one run covers the DC. When the DC leaves, its
-	// successor must clear the old DC's watchdog record.
+	// Each iteration shuts down a different node, so one iteration shuts down the DC. The next DC
+	// must then clear the former DC's watchdog record.
 	for i, uuid := range []string{"1", "2", "3"} {
 		c := formedCluster(t, 1, watchdogConfig())
 		c.runFor(5 * time.Second)

@@ -47,8 +47,9 @@ func (c *Core) awaitVotes() {
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
 }
 
-// shrinkRound removes the members that have left from the election. If the DC is among them, the
-// round needs every vote again, including those that came too late for a forced decision.
+// shrinkRound removes departed members from the current election round. If the DC has left,
+// choosing its successor requires a vote from every remaining member. That includes members whose
+// votes arrived too late when the round was decided by timeout.
 func (c *Core) shrinkRound() {
 	e := c.view.Election
 	wasDecided := e.Decided()

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The election is forced without the votes of both other members, so no vote is left when the DC goes.
+// The votes of two members are lost, so the election is decided by timeout with only the DC's vote.
+// When the DC then crashes, no vote remains from which to choose a successor.
 func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()

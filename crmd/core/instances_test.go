@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// withAndWithout runs a scenario twice: as a control, and with its decisive ingredient.
+// withAndWithout runs a scenario twice: first as a control, and then with the condition that
+// provokes the bug under test. The second subtest is named after that condition.
 func withAndWithout(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
 	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
@@ -64,8 +65,9 @@ func TestFailedStopAfterRefreshStillCountsAsActive(t *testing.T) {
 	})
 }
 
-// After a refresh, only the controller's memory says that r0 runs until the probe has ended. A node that is
-// cut off from its storage must stop r0 or reset itself before it leaves cleanly.
+// A refresh deletes r0's history. Until the new probe ends, only the controller's memory shows that
+// r0 is running. If the node is cut off from its storage meanwhile, it must still stop r0 or reset
+// itself, and must not leave cleanly before that.
 func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
 	withAndWithout(t, "controller restart", func(t *testing.T, restart bool) {
 		config := strings.Replace(withStorageFencing(r0OnNode1()), `id="r0m"`, `id="r0m" timeout="60s"`, 1)

@@ -69,8 +69,9 @@ func TestMemberJoinsAfterItsDeadlineIfFencingFails(t *testing.T) {
 	}
 }
 
-// The DC has released a controller that died just then. The order reaches the next controller
-// before that one knows the DC, so it stays.
+// The DC sends a shutdown order to a controller that has just died. The restarted controller
+// receives the order before it knows which node is the DC, so it ignores the order and keeps
+// running.
 func TestShutdownOrderForAFormerControllerIsForgotten(t *testing.T) {
 	c := formedCluster(t, 2, fencedConfig())
 	dc := c.dc()

@@ -100,8 +100,8 @@ func (c *Core) noteActivation(inv *wire.Invoke) {
 	}
 }
 
-// noteMissedOrders records that another DC may have started resources without this node's
-// knowledge.
+// noteMissedOrders records that another DC may have started resources on any node without this
+// controller's knowledge.
 func (c *Core) noteMissedOrders() {
 	v := c.view
 	for _, n := range v.Peers.All() {
@@ -109,8 +109,8 @@ func (c *Core) noteMissedOrders() {
 	}
 }
 
-// reconcile compares the node lifecycle records with the CIB's status section. The
-// argument is true if the whole CIB was replaced.
+// reconcile compares the node lifecycle records with the CIB's status section. The caller specifies
+// whether the whole CIB was replaced.
 func (c *Core) reconcile(replaced bool) {
 	v := c.view
 	for state := range document.Children(document.Section(v.Root, "status"), "node_state") {

@@ -42,7 +42,8 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 				c.fatalf("r2 is not migrating from %s", source.name)
 			}
 
-			// The first attempt to fence fails, and r2 arrives just before the second one succeeds.
+			// The first fencing attempt fails. Just before the second attempt succeeds, r2 arrives
+			// on the migration target.
 			attempts := 0
 			c.fenceOK = func(string) bool {
 				attempts++

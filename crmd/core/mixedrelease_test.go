@@ -53,8 +53,9 @@ func TestUnusableDaemonIsShownWhileAnOlderNodeIsAMember(t *testing.T) {
 	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
 }
 
-// Node3 stopped its stack in maintenance mode while all nodes ran the second release, which
-// disarms the watchdog and leaves it on record. The other controllers have been replaced since.
+// Node3 stopped its stack in maintenance mode while all nodes ran the second release. That release
+// disarms the watchdog, but the CIB still shows the watchdog as armed. The other nodes' controllers
+// have since been upgraded.
 func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

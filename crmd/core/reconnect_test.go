@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// withControl runs a scenario without and with its decisive ingredient.
+// withControl runs a scenario twice: first as a control, and then with the condition that provokes
+// the bug under test. The second subtest is named after that condition.
 func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, decisive bool)) {
 	t.Helper()
 	t.Run("control", func(t *testing.T) { scenario(t, false) })

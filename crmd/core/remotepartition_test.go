@@ -25,7 +25,8 @@ func TestFrozenPartitionDoesNotHideAStartOnARemoteNode(t *testing.T) {
 		c.modify("constraints", `<rsc_location id="home" rsc="r2" node="`+holder.name+`" score="1000"/>`)
 		c.runFor(5 * time.Second)
 
-		// The holder and the remote node are on one side of the partition. Fencing fails for 15 s.
+		// The remote node and the cluster node that holds its connection are on the same side of
+		// the partition. Fencing fails for 15 s.
 		c.slow["far start"] = 19 * time.Second
 		for _, n := range c.nodes {
 			c.failures["far start "+n.name] = 1
@@ -57,8 +58,9 @@ func TestFrozenPartitionRestartsNothingOnARemoteNode(t *testing.T) {
 	})
 }
 
-// Both halves of the cluster may act. The holder of the connection has the order to bring r2 to the remote node
-// when the network splits, and then loses the fencing race.
+// Both halves of a split cluster may run resources here. When the network splits, the node that
+// holds the remote connection has just been ordered to start or migrate r2 onto the remote node.
+// The connection's holder then loses the fencing race.
 func TestLoserOfAFencingRaceDoesNotHideAStartOnARemoteNode(t *testing.T) {
 	for _, action := range []string{"start", "migrate_to"} {
 		t.Run(action, func(t *testing.T) {

@@ -30,9 +30,9 @@ func (c *Core) lossDetectionLimit() time.Duration {
 	return max(minLossDetection, 2*(t.Token+t.Consensus))
 }
 
-// applyFencing updates the target's lifecycle record with a fencing result, and returns the
-// result. It sets the result's Back field if the target has rebooted since the fencing. The
-// argument ordered is the time at which the first fence device was told to act.
+// applyFencing applies a fencing result to the target's lifecycle record. It returns the result,
+// with the Back field set if the target has rebooted since the fencing. The "ordered" argument is
+// the time at which the first fence device was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -75,8 +75,8 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 }
 
 // confirmLateFencing handles a fencing result that arrived after its target had rebooted. The
-// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If the node
-// is now lost and the result explains the loss, confirmLateFencing marks the node as fenced and
+// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If the node is
+// now lost and the device counts as the cause, confirmLateFencing marks the node as fenced and
 // returns true.
 func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
@@ -141,7 +141,8 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	c.view.Send(&wire.Message{FenceEvent: &e})
 }
 
-// noteCutOff notifies the local node if a peer reports that this node was cut off and has not been unfenced.
+// noteCutOff checks whether a received fencing history lists this node as cut off and not yet
+// unfenced. If so, it notifies package crmd/local.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	if !h.ListsCutOff {
 		c.node.OnFenceHistory()

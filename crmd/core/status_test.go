@@ -108,8 +108,9 @@ func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	}
 }
 
-// A monitor that is canceled before its first result must not stay pending. This happens if the DC that started
-// the monitor is gone, because the next DC does not wait for it.
+// A monitor that is canceled before its first result must not stay pending in the CIB. Such a
+// cancellation can follow a change of the DC, because the new DC does not wait for monitors that
+// the former DC started.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")

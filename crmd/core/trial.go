@@ -38,9 +38,9 @@ type rollbackCountdown struct {
 	restored bool // the record of the unconfirmed commit came from a restored configuration backup
 }
 
-// updateRollbackTimer starts or stops the countdown to a rollback after a configuration change. The
-// argument is true if this controller saw the commit being written. In that case the countdown
-// does not depend on any wall clock.
+// updateRollbackTimer starts or stops the countdown to the rollback of an unconfirmed commit. It
+// runs after a configuration change. If this controller witnessed the commit being written, the
+// countdown does not depend on any wall clock.
 func (c *Core) updateRollbackTimer(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)

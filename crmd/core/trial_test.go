@@ -26,8 +26,8 @@ func (n *simNode) patchFrom(diff *etree.Element, err error) {
 	})
 }
 
-// stopWithUnconfirmedCommit stops r0 with a commit that must be confirmed within a minute. The
-// author's clock is off by skew.
+// stopWithUnconfirmedCommit stops r0 with a commit that must be confirmed within a minute. The skew
+// argument is the clock error of the client that makes the commit.
 func (n *simNode) stopWithUnconfirmedCommit(skew time.Duration) {
 	after := document.Clone(n.root)
 	meta := document.Add(document.ByID(after, "primitive", "r0"), "meta_attributes", "id", "m")

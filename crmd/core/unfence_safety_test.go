@@ -42,7 +42,8 @@ func (c *cluster) unfencings(n *simNode) (count int) {
 	return count
 }
 
-// changeDevice changes a parameter of the fence device in the node's partition, which calls for unfencing.
+// changeDevice changes a parameter of the fence device in the CIB of this node's partition. After
+// such a change, the nodes must be unfenced again.
 func (n *simNode) changeDevice() {
 	n.write(0, func(o *simNode) (cib.Version, error) {
 		return o.apply(cib.Request{
@@ -184,7 +185,9 @@ func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
 	c.wantRuns(n, "fence off")
 }
 
-// A node that was cut off returns with r0, which has been recovered elsewhere and which the cluster may not stop.
+// A node is cut off from its disks while it runs r0, and r0 is recovered on another node. The first
+// node then rejoins with r0 still running. If the cluster is not allowed to stop r0, it must not
+// unfence that node.
 func TestNodeIsNotUnfencedUnderARecoveredResource(t *testing.T) {
 	for name, meta := range map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The executor restarts while a recurring monitor is on its way, and the new executor accepts it.
+// The executor restarts while the controller is submitting a recurring monitor, so the new executor
+// receives the monitor.
 func TestMonitorSubmittedDuringAnExecutorRestartDoesNotReplaceTheProbe(t *testing.T) {
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {

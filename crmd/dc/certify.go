@@ -122,10 +122,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether the configuration allows a promotion while the history
-// still shows the resource as promoted on the given node. The argument last is the record
-// that shows it. If that record leaves the role on an online node open, the promotion is not
-// allowed, whatever role the scheduler assumes.
+// allowsPromotion reports whether the configuration allows promoting a resource that still appears
+// to be promoted on the named node. The "last" argument is the operation record that shows the
+// resource as promoted. If that node is online and the record leaves the resource's role uncertain,
+// the result is false, regardless of the role that the scheduler assumes.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -144,8 +144,9 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	})
 }
 
-// leavesRoleOpen reports whether a record is a pending operation, a failed promotion, or a failed
-// demotion that the configuration does not ignore.
+// leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is
+// promoted. This is true of a pending operation and of a failed promotion. It is also true of a
+// failed demotion, unless the demotion has on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool {
 	switch task := document.Get(last, "operation"); {
 	case history.IsPending(last):

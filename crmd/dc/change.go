@@ -36,8 +36,8 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
-				// The DC is itself deleting a part of this node's status, but this removal
-				// may have another cause.
+				// The DC is deleting part of this node's status, but something else may have
+				// removed this operation record.
 				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
@@ -147,7 +147,8 @@ func normalizeExitCode(rc int) int {
 func (t *transitions) onEvent(e event) {
 	r, id := t.findAction(e.key)
 	if r == nil && e.interval == "0" && !e.timeout && !e.refresh {
-		// Actions of this DC may have been queued behind the operation.
+		// This DC's actions may have been waiting in the executor's queue for this operation to
+		// end.
 		t.noteProgress(attrs.NodeName(t.Root, e.uuid))
 	}
 	switch {
@@ -197,9 +198,9 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// onRepeatedResult handles another record for an action that is already confirmed. A
-// duplicate record of a failure is ignored, but a changed result of a recurring operation
-// is processed.
+// onRepeatedResult handles a further operation result for an action that is already confirmed. It
+// ignores the result unless a recurring operation's outcome has changed. A changed outcome is
+// treated as an unexpected result.
 func (t *transitions) onRepeatedResult(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
@@ -214,7 +215,8 @@ func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.stat
 // operation.
 func (t *transitions) onActionResult(r *run, id int, e event) {
 	a := r.actions[id]
-	// The graph assumes the expected result of a probe, so on-fail cannot excuse another result.
+	// The graph was planned on the assumption that each probe returns its expected result. Any
+	// other probe result therefore counts as a failure, even with on-fail=ignore.
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore" && !e.isProbe()
 	level, verdict := step.Info, "confirmed"
 	if e.failed() {

@@ -190,8 +190,9 @@ func (t *transitions) setHoldTimer() {
 	}
 }
 
-// withLostQuorum marks the scheduler's input if this partition has lost quorum and no-quorum-policy
-// tells it to fence itself. A partition that is still starting has not lost quorum.
+// withLostQuorum returns the CIB to pass to the scheduler. It sets no-quorum-panic in a copy of the
+// CIB if this partition has lost quorum and no-quorum-policy requires self-fencing. A partition
+// that is still starting and has never had quorum does not count as having lost it.
 func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	if t.Quorum.Quorate || !t.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, t.Options.Text("no-quorum-policy")) {
 		return root

@@ -28,7 +28,8 @@ type removal struct {
 // requested the removal may never be answered.
 const removalTimeout = time.Minute
 
-// expectRemoval notes what an action removes from the history of a node.
+// expectRemoval records that an action will delete operation history from a node, so that the DC
+// does not treat the deletion as an unexpected change.
 func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || a.Primitive == nil {
@@ -46,15 +47,16 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval stops expecting a history removal once the CIB shows it. If the same record
-// is removed again later, this DC's action is not the cause.
+// endRemoval stops expecting a deletion of operation history once the CIB shows the deletion. Any
+// later deletion of the same operation record must have another cause.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })
 	}
 }
 
-// isExpectedRemoval reports whether an action of this DC explains the removal of a record.
+// isExpectedRemoval reports whether one of this DC's actions caused the deletion of an operation
+// record.
 func (t *transitions) isExpectedRemoval(uuid string, id view.OpID) bool {
 	for _, r := range t.removals {
 		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) &&
@@ -65,8 +67,8 @@ func (t *transitions) isExpectedRemoval(uuid string, id view.OpID) bool {
 	return false
 }
 
-// setFailure writes a failure attribute. The change does not trigger a scheduler run, because the
-// failure itself has already requested one.
+// setFailure writes a node attribute that describes a resource failure, such as a fail count. The
+// write does not trigger a scheduler run, because the failure has already triggered one.
 func (t *transitions) setFailure(uuid string, up cib.AttrUpdate) {
 	name := uuid + " " + up.Name
 	t.failures[name]++

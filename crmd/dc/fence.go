@@ -215,8 +215,9 @@ func (f *fencer) dropUnfencings(target string) {
 	f.unfencings = kept
 }
 
-// startFencing begins an operation. Unfencing waits for the agents' metadata, which says which devices
-// take part in it. Fencing never waits.
+// startFencing begins a fencing or unfencing operation. An unfencing first waits for the fence
+// agents' metadata, because the metadata determines which devices take part. A fencing starts at
+// once.
 func (f *fencer) startFencing(req fencing.Request) {
 	if req.Action != "on" {
 		f.dropUnfencings(req.Target)

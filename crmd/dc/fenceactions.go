@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// firedFencing reports whether the current transition is waiting for a target to be taken down.
+// firedFencing reports whether the current transition is waiting for the target to be fenced.
+// Unfencing actions are ignored.
 func (t *transitions) firedFencing(target string) bool {
 	if t.run == nil {
 		return false
@@ -69,8 +70,9 @@ func (t *transitions) waitingFenceActions(e fencing.Event) []int {
 	return ids
 }
 
-// noteUnfenced records that a node was unfenced, and with which parameters. Without this record, the
-// scheduler would unfence the node before every start and would miss parameter changes.
+// noteUnfenced sets node attributes that record when a node was unfenced and with which device
+// parameters. Without these attributes, the scheduler would unfence the node before every start and
+// would miss parameter changes.
 func (t *transitions) noteUnfenced(target string) {
 	if t.run == nil {
 		return
@@ -88,13 +90,13 @@ func (t *transitions) noteUnfenced(target string) {
 	}
 }
 
-// mustAwaitFencing reports whether an action has to wait for a fencing in progress. This
-// applies to starting a resource on the fencing target, and to connecting a target that is
-// a remote node. The scheduler does not order these actions after the fencing.
+// mustAwaitFencing reports whether an action has to wait for a fencing in progress. An action waits
+// if it starts a resource on the fencing target, or connects to a remote node that is being fenced.
+// The DC enforces this order because the scheduler does not.
 //
-// Without the wait, the machine could reboot and start a resource before a slow device
-// answers. The answer would then erase the node's history, and the resource would start on
-// a second node.
+// Without the wait, the target could reboot and start a resource before a slow fence device reports
+// its result. That result would then erase the node's operation history, and the resource would
+// start on a second node.
 func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
 		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target"))

@@ -60,9 +60,9 @@ type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 
-// mayTakeDown reports whether a fencing in progress may take a target down and erase its
-// history. For a cluster node, this matters only if the node has rebooted since the
-// fencing began; see [nodes.Record.ConfirmLate].
+// mayTakeDown reports whether a fencing in progress may still take the target down and erase its
+// operation history. A cluster node counts only if it has rebooted since the fencing began; see
+// [nodes.Record.ConfirmLate].
 func (f *fencer) mayTakeDown(target string) bool {
 	if f.Peers.ByName(target) != nil {
 		return f.coordinator.Endangers(target)

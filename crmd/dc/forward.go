@@ -15,7 +15,7 @@ import (
 
 // Each method in this file passes an event to the one component of the DC that handles it.
 
-// Down handles the confirmation that a fenced node runs no resources.
+// Down is called once a fenced node is confirmed to run no resources.
 func (d *Controller) Down(n *peer.Node, e fencing.Event) {
 	d.fencer.confirmDown(n, e)
 }

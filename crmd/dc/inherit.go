@@ -23,9 +23,9 @@ import (
 // began them on its own. The DC "inherits" such operations: it starts no action on a
 // related resource until they have ended.
 
-// adoptPendingOps adds to the run r the pending operations that the DC is not yet waiting for, so
-// that the next plan accounts for them. If r is nil and such operations exist, it creates a new
-// [run].
+// adoptPendingOps makes the DC track pending operations that it is not yet waiting for, so that the
+// next plan accounts for them. It adds the operations to the transition r. If r is nil and such
+// operations exist, it creates a new [run] for them.
 func (t *transitions) adoptPendingOps(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {

@@ -87,7 +87,8 @@ func graceLeft(v *view.Cluster) time.Duration {
 	return left
 }
 
-// isQuorumBehind reports whether the quorum view is older than the membership and is still expected to catch up.
+// isQuorumBehind reports whether the ring has changed within the last quorumTimeout and the quorum
+// view still describes an older ring.
 func isQuorumBehind(c *view.Cluster) bool {
 	return c.Quorum.Ring.Seq < c.Ring.Seq && c.Now.Mono < c.RingSince+quorumTimeout
 }

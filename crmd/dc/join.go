@@ -138,8 +138,8 @@ func whyIncompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The DC has written an older history on this member's behalf. That write may have
-		// overwritten the newer history that the member wrote itself.
+		// The DC has written an older operation history on this member's behalf, and may have
+		// overwritten the member's own newer write. The member must therefore join again.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return

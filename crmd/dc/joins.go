@@ -98,7 +98,8 @@ func (j *joins) isCrashLooping(m messaging.MemberID) bool {
 	return n != nil && j.Record(n).Is(nodes.CrashLooping)
 }
 
-// electionSettled reports whether the election is decided, or waits only for controllers that keep dying. Such a
+// electionSettled reports whether the election's outcome is certain. This is true if the election
+// is decided, or if the only missing votes are those of crash-looping controllers. Such a
 // controller has just started, so its vote cannot unseat this DC.
 func (j *joins) electionSettled() bool {
 	awaited := func(m messaging.MemberID) bool { return !j.isCrashLooping(m) }

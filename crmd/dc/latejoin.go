@@ -46,7 +46,8 @@ func (j *joins) onJoinTimeout() {
 	j.advanceState()
 }
 
-// reviewLateMember returns the new record of a member that has not joined in time.
+// reviewLateMember decides how the DC treats a member that has not joined in time, and returns the
+// member's updated [lateMember] entry.
 func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember {
 	late, known := j.late[m]
 	if !known {
@@ -73,8 +74,10 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 	return late
 }
 
-// isAccountedFor reports whether a member has no order left to execute, and runs nothing that the CIB lacks.
-// Either the member has said so, or no DC has admitted the node since it was stopped or fenced.
+// isAccountedFor reports whether the DC can safely plan without a member that has not joined. The
+// member must have no outstanding orders from a former DC, and the CIB must show every resource
+// that the member runs. The DC knows this either from the member's own report, or because the node
+// has not joined since it was stopped or fenced.
 func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if report := j.unwrittenReport(m); report != nil {
 		return !showsActivity(report)

@@ -48,9 +48,10 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 	}
 }
 
-// onMigrationSourceFenced handles the migrations away from a fenced node. Call it before
-// erasing the node's history. A new DC then always finds one of three traces of the
-// migration: the operation record, [unprobedAttr], or a target that needs a probe.
+// onMigrationSourceFenced arranges a new probe on the target of each live migration whose source
+// node was fenced. Call it before erasing the source's operation history. A new DC then always
+// finds one of three signs of the migration: the operation record, [unprobedAttr], or a target that
+// needs a probe.
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
@@ -65,7 +66,7 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// noteMigrations remembers the migrations that a change of the CIB records.
+// noteMigrations looks for live migrations among the changed operation records, and remembers them.
 func (s *nodeStates) noteMigrations(diffs []view.Difference) {
 	for _, diff := range diffs {
 		for i, record := range diff.Ops {
@@ -84,9 +85,9 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 	}
 }
 
-// findErasedMigrations looks for source nodes that have lost the record of an unfinished
-// migration, and treats those nodes as if they had been fenced. A node loses the record
-// when its executor is stopped and started, or when its history is refreshed.
+// findErasedMigrations looks for unfinished migrations whose operation record has disappeared from
+// the source node. It handles them as if the source had been fenced. The record disappears when the
+// source's executor is restarted cleanly, or when its history is refreshed.
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -123,9 +124,9 @@ func migrateToRecord(records *etree.Element) *etree.Element {
 	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
 }
 
-// targetHistorySuffices reports whether the scheduler can handle a migration safely from the
-// target's history alone. That is so if the history is empty, shows the resource as running, or
-// is newer than the migration.
+// targetHistorySuffices reports whether the scheduler can safely handle an interrupted migration
+// without a new probe on the target. It checks the resource's operation history on the target. The
+// history must be empty, show the resource as running, or be newer than the migration.
 func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	last := history.Last(s.HistoryOf(uuid, m.resource))
@@ -216,8 +217,9 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	return true
 }
 
-// controllerOf returns the cluster node that keeps a node's history, or nil if there is none. If
-// name is a remote or guest node, it returns that node's name too.
+// controllerOf returns the cluster node whose controller keeps the named node's operation history,
+// or nil if there is none. For a remote or guest node, the second result is the name of that node.
+// Otherwise the second result is "".
 func (s *nodeStates) controllerOf(name string) (node *peer.Node, remote string) {
 	remote = s.Remote(name)
 	if remote == "" {

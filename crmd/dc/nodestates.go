@@ -63,10 +63,12 @@ func newNodeStates(c *view.Cluster) *nodeStates {
 	}
 }
 
-// markDirty requests that the CIB be verified against what this DC knows.
+// markDirty schedules a check of the CIB against this DC's own knowledge; see
+// [nodeStates.verifyCIB].
 func (s *nodeStates) markDirty() { s.dirty = true }
 
-// forgetWritten forgets what was written to a CIB that has been replaced.
+// forgetWritten clears the cache of values that this DC has written. Call it after the CIB was
+// replaced, because the new CIB may lack those values.
 func (s *nodeStates) forgetWritten() {
 	clear(s.written)
 	clear(s.disarmed)

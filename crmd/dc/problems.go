@@ -35,9 +35,9 @@ func (w *warnings) checkSettings() {
 	w.settings = w.warnOnce(texts, w.settings)
 }
 
-// checkDevices warns of problems that keep fence devices from working. It is called only before a
-// scheduler run: during a cold start, nodes enter the CIB one by one, and until then the devices refer
-// to nodes that do not exist yet.
+// checkDevices warns of problems that keep fence devices from working. It is called only just
+// before a scheduler run. An earlier check would give false warnings during a cold start, because
+// the devices may refer to nodes that have not been added to the CIB yet.
 func (w *warnings) checkDevices() {
 	if !w.devicesChecked {
 		w.devicesChecked = true

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A graph that is being computed assumes that a probed resource is stopped. If the ledger recorded
-// the probe as done, that graph would start the resource a second time.
+// While a probe runs, the scheduler plans as if the resource were stopped. A probe with any other
+// result must count as failed, or the next graph would start the resource a second time.
 func TestOnFailIgnoreDoesNotExcuseAProbe(t *testing.T) {
 	for op, want := range map[string]replan.State{"monitor": replan.Failed, "start": replan.Done} {
 		d := controllerWith(t, "")

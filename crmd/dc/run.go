@@ -21,8 +21,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// startTransition starts to execute a transition graph. The argument previous is the transition
-// that was still executing while the graph was computed, or nil.
+// startTransition starts to execute a transition graph. If an earlier transition was still
+// executing while the graph was computed, the caller passes it as the last argument. Otherwise that
+// argument is nil.
 func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previous *run) {
 	if t.uuid == "" {
 		t.uuid = t.Cfg.NewID()
@@ -52,7 +53,8 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 	t.Emit(step.Begin{Graph: g, Opts: opts})
 }
 
-// continueRun makes r take over the actions that the previous run has in flight.
+// continueRun makes the new transition r take over the unfinished actions of the previous
+// transition.
 func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Graph, []transition.Running) {
 	plan := previous.ledger.Next(t.Root, g)
 	r.ledger = plan.Ledger
@@ -60,8 +62,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The plan omits an action that completed during the scheduler run. The DC's own shutdown
-		// takes effect only at the end of its transition, so it has to be planned again.
+		// The new plan omits actions that completed during the scheduler run, such as the DC's own
+		// shutdown. But that shutdown takes effect only when its transition ends, so it has to be
+		// planned again.
 		t.schedule("the shutdown of the DC is not in the new plan")
 	}
 	if len(plan.Held) > 0 {
@@ -131,8 +134,8 @@ func (t *transitions) onStep(s transition.Step) {
 	switch s := s.(type) {
 	case *transition.Fire:
 		if r.aborted != "" && r.prio[s.Action.ID] < transition.Infinity {
-			// The engine fired this action before it saw the abort. The action must not start, because
-			// the abort may be due to a loss of quorum.
+			// The transition engine requested this action before it learned that the transition was
+			// aborted. The action must not start, because the abort may be due to a loss of quorum.
 			t.confirm(s.Action.ID, true, true, true)
 			return
 		}

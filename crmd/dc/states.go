@@ -50,8 +50,9 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// isExpectedDown reports whether the CIB may mark a node as intentionally down. If the node
-// left resources active, the mark is safe only while the CIB still shows those resources.
+// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. A node
+// that left with active resources may be marked only while the CIB still holds its operation
+// history, because that history shows the resources.
 func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))

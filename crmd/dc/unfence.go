@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// whyNotUnfence returns why an unfencing action must not run now, or "". The second result is true if the
-// reason may last until an administrator acts, and the status does not show it otherwise.
+// whyNotUnfence returns the reason why an unfencing action must not run now, or "" if it may run.
+// The second result is true if an administrator should be told the reason. This applies to reasons
+// that may need manual action and do not appear elsewhere in the cluster status.
 func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	n, rival := f.Peers.ByName(a.OnNode), f.Rival()
 	switch {
@@ -38,8 +39,10 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	return "", false
 }
 
-// staleResource returns a resource that an unfencing action would reconnect to disks that another node may have used
-// in the meantime, or "". The scheduler stops such a resource first, unless it is unmanaged.
+// staleResource returns the ID of a resource that makes an unfencing action unsafe, or "" if there
+// is none. Such a resource is still active on the target. Unfencing would reconnect it to disks
+// that another node may have used in the meantime. The scheduler stops the resource first, unless
+// the resource is unmanaged.
 func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
 	if !f.Runs(a.OnNodeUUID) {
 		return ""

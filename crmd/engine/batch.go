@@ -42,8 +42,8 @@ func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, [
 
 const (
 	maxBatchDelay = 200 * time.Millisecond
-	// busyWindow is how long the CIB is assumed to stay as busy as it was during the last
-	// write.
+	// busyWindow is how long the duration of the last write remains a valid estimate of the CIB's
+	// load.
 	busyWindow = time.Second
 )
 

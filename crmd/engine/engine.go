@@ -350,8 +350,8 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// checkOverflow ends the controller if a worker's queue is full. The argument is the result of the
-// queue's push method.
+// checkOverflow ends the controller if a worker's queue is full. Pass it the result of
+// [queue.push].
 func (e *Engine) checkOverflow(ok bool) {
 	if !ok {
 		e.cancel(errOverflow)

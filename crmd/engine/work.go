@@ -21,7 +21,7 @@ import (
 // the daemon to restart.
 const execAttempts = 100
 
-// A executorConn is the executor of this node or of a remote node.
+// An executorConn is a connection to the executor of this node or of a remote node.
 type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached

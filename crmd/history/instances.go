@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file handles the knowledge about active resources that outlives their history.
+// This file tracks which resources are active, even after their operation history has been deleted.
 
 // Instance returns the agent and parameters that a resource may be running with. It returns
 // false if the resource is not known to have been started or found on this node.
@@ -26,8 +26,8 @@ func (n *Node) copyInstance(r *Resource) {
 	r.Started, r.StartedBy = i.Params, i.Agent
 }
 
-// Forget deletes the history of a resource. Forgetting a failed stop also confirms that the
-// resource is no longer active.
+// Forget deletes the operation history of a resource. If the last operation was a failed stop, the
+// resource counts as inactive from then on.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {

@@ -128,7 +128,8 @@ type Node struct {
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
 	unconfirmed map[string]*Resource
-	// instances is the controller's copy of the executor's record. Forget does not touch it.
+	// instances mirrors the executor's list of resources that may be active. [Node.Forget] does not
+	// change this field.
 	instances lrmd.Instances
 }
 
@@ -303,7 +304,8 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepLocks(state)
 }
 
-// restoreResult adds a result, and keeps those of the old records that describe the same run.
+// restoreResult adds an operation result to the history. If an old operation record describes the
+// same execution, restoreResult keeps that record instead of the newly built one.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return

@@ -27,8 +27,8 @@ type Node struct {
 	//
 	// Deprecated: The controller tracks the lifecycle of nodes internally and no longer sets this field.
 	Boot string
-	// Doubted is set if the node has left the ring and its controller has not joined
-	// again. Reborn is set if the node then joined with a new controller process.
+	// Doubted is set from the time the node leaves the ring until its controller joins again.
+	// Reborn is set if the node rejoined with a new controller process.
 	//
 	// Deprecated: The controller no longer sets these fields.
 	Doubted, Reborn bool

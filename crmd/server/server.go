@@ -39,8 +39,8 @@ type Controller interface {
 	As(u acl.User) crmd.Controller
 }
 
-// New returns a gRPC server for the controller. If the caller will register other services
-// on the server, it must pass their method tables as the last arguments.
+// New returns a gRPC server for the controller. To register other services on the same server, pass
+// their method tables as the last arguments.
 func New(c Controller, log *slog.Logger, more ...ipc.MethodTable) *ipc.Server {
 	methods := Methods()
 	for _, m := range more {

@@ -61,8 +61,8 @@ type (
 		// History is set if the request only adds operation records for one resource to
 		// the status section. It holds that resource's ID. Such writes may be batched.
 		History string
-		// Pending is set if the records only say that an operation has begun, so a later result may overwrite
-		// them.
+		// Pending is set if the write holds only records of pending operations. A later result may
+		// overwrite such records.
 		Pending bool
 		// Durable is set if the write must be on the disks of the replicas before it is
 		// acknowledged. Such a write fails at once if the CIB cannot store it.

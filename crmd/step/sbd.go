@@ -6,8 +6,8 @@ package step
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
-	// Sound is set if it is certain that this node is not being fenced. The engine clears
-	// the field unless the messaging daemon confirms that the node has quorum.
+	// The Sound field is set if this node is certainly not being fenced. The engine clears the
+	// field unless the messaging daemon confirms that the node has quorum.
 	Sound bool
 }
 

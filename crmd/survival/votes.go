@@ -47,7 +47,8 @@ func (b *baseline) hasQuorum(left []*status.Node, deviceVote bool) bool {
 	return b.cluster.Quorate && cores[ringID(left[0])].Result().Quorate
 }
 
-// deliver passes a node's proposals and confirmations to all members, followed by their replies.
+// deliver passes a node's quorum proposals and confirmations to all members. It then delivers the
+// members' replies in the same way.
 func deliver(cores map[messaging.NodeID]*quorum.Core, members []messaging.NodeID, from messaging.NodeID, actions []quorum.Action) {
 	for _, action := range actions {
 		replies := map[messaging.NodeID][]quorum.Action{}

@@ -52,7 +52,8 @@ type Difference struct {
 // A Scope is the part of the document that a change touches.
 type Scope struct {
 	Config, Tickets bool
-	// Routine is set if only operation results, agents' private properties and the version have changed.
+	// Routine is set if the change touches only operation results, the CIB version, and cluster
+	// properties in which agents store their own state.
 	Routine bool
 	// foreignProperty is set if the change touches a crm_config property that is not a
 	// known cluster option.
@@ -243,9 +244,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[stateP
 	return d
 }
 
-// updateOps reindexes the operation records of some resources. The map argument holds the
-// previous index entries of those resources. If the boolean argument is true, every resource is
-// reindexed.
+// updateOps reindexes the operation records of a node's resources. The "was" map holds the previous
+// index entries of the resources that changed. Only those resources are reindexed, unless "all" is
+// true.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

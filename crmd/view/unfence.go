@@ -20,9 +20,9 @@ func (c *Cluster) MayUnfence() bool {
 
 func (c *Cluster) ignoresQuorum() bool { return c.Options.Text("no-quorum-policy") == "ignore" }
 
-// Rival returns the name of an absent node that may be running resources in another partition although this
-// partition is entitled to run them, or "" if there is none. That is possible only with two_node or
-// no-quorum-policy=ignore, where fencing decides between the partitions.
+// Rival returns the name of an absent node whose partition may be running resources at the same
+// time as this partition, or "" if there is none. Two partitions can both be entitled to run
+// resources only with two_node or no-quorum-policy=ignore. Fencing then decides between them.
 func (c *Cluster) Rival() string {
 	if !c.ignoresQuorum() && (!c.Quorum.Quorate || !slices.Contains(c.Quorum.Flags, "2Node")) {
 		return ""
@@ -36,8 +36,10 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node cannot be using the disks. A node that was shut down or switched off
-// can start again in another partition, but this partition is then its rival, so it cannot unfence itself.
+// isOutOfAction reports whether an absent node is known not to be using the shared disks. This
+// includes a node that was shut down or switched off. Such a node may boot into another partition,
+// but it cannot unfence itself there, because it sees this partition as a rival; see
+// [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -51,13 +53,15 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	}
 }
 
-// wonRaceAgainst reports whether this partition has cut a node off in a race that only one side can win.
+// wonRaceAgainst reports whether this partition has cut a node off from the disks in such a way
+// that the node cannot have done the same in return.
 //
-// The device must work with reservations, which a node can revoke only while it holds one itself. Such devices
-// unfence on the target. With any other device, two nodes can cut each other off.
+// The fence device must use disk reservations, because a node can revoke another node's reservation
+// only while it holds one itself. Such devices are recognized by the fact that they unfence on the
+// target. With any other device, two nodes can cut each other off.
 //
-// All members must also have seen the node leave. Otherwise the node may take one of them to be shut down, and
-// consider itself free to unfence.
+// All current members must also have seen the node leave. Otherwise the node may believe that a
+// member is still shut down, and conclude that it is free to unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	reserves := func(d fencing.Device) bool { return d.ID == r.Report().Event.Device && d.OnTarget }
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }

@@ -25,6 +25,6 @@
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and
 // new fields are always sent.
 //
-// A joining controller may receive messages in a newer version that the others used before they noticed it. It
-// drops those messages, and the join brings it up to date.
+// Until the members notice a joining controller, they may send messages in a version that is too
+// new for it. The joining controller drops those messages, and the join then brings it up to date.
 package wire

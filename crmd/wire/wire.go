@@ -61,7 +61,8 @@ const OutageSince = 3
 
 // An Outage asks the DC to show which of the sender's daemons are unusable.
 type Outage struct {
-	// Daemons lists their names, separated by spaces. It is empty if all daemons work.
+	// Daemons lists the names of the unusable daemons, separated by spaces. It is empty if all
+	// daemons work.
 	Daemons string
 }
 
@@ -137,9 +138,9 @@ type FenceRun struct {
 	Timeout, Delay         time.Duration
 	// AdminEpoch and Epoch give the version of the DC's CIB. Earlier releases ignore them.
 	AdminEpoch, Epoch uint64
-	// If BootID is set, the order is withdrawn when the target turns out to have rebooted.
-	// If IfAbsent is set, the order is withdrawn when the target is a member again.
-	// Earlier releases ignore both fields.
+	// BootID and IfAbsent make the fencing order conditional. If BootID is set, the order is
+	// withdrawn when the target turns out to have rebooted. If IfAbsent is set, the order is
+	// withdrawn when the target is a member again. Earlier releases ignore both fields.
 	BootID   string `codec:",omitempty"`
 	IfAbsent bool   `codec:",omitempty"`
 	// If IfUnusable is set, the order is withdrawn when the target's daemons work again.
@@ -164,9 +165,9 @@ type FenceRan struct {
 type FenceEvent struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time
-	// Abandoned is set if no DC completed the operation. Joined is set if the request shared the operation of an
-	// earlier request. Back is set if the target has rebooted since the request. The first release ignores all
-	// three.
+	// The Abandoned flag is set if no DC completed the fencing operation. The Joined flag is set if
+	// the request was merged into an earlier request's operation. The Back flag is set if the
+	// target has rebooted since the request. The first release ignores all three flags.
 	Abandoned, Joined, Back bool
 	// Cause classifies a failure. Earlier releases ignore it.
 	Cause string

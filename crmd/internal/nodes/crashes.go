@@ -68,8 +68,9 @@ func (r *Record) GraceExpired(now, grace time.Duration) bool {
 	return true
 }
 
-// CheckCrashLoop applies [CrashLoopBegan] or [CrashLoopEnded] if one is due. It returns the time at which it
-// needs to be called again. It must also be called after each death and each introduction of a controller.
+// CheckCrashLoop applies [CrashLoopBegan] or [CrashLoopEnded] if one is due. It returns the time at
+// which it must be called again. Call it also whenever the node's controller dies or sends an
+// [Introduction].
 //
 // A crash loop begins when a controller dies again after the grace period, with no join in between. If fencing
 // is enabled, it also begins after crashLimit deaths within crashWindow. Without fencing, controllers that do

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that forgets that it was cut off is unfenced although services from before the fencing still run on it.
+// A node that was cut off must stay marked as cut off. Otherwise it would be unfenced while it
+// still runs services from before the fencing.
 func TestFalseReportDoesNotClearAnEarlierCutOff(t *testing.T) {
 	var g Registry
 	r := g.Get("1")

@@ -64,9 +64,9 @@ func (r *Record) IsFenced() bool {
 	return r.Is(Fenced, CutOff) && !r.hasController() && !r.isUnverified
 }
 
-// Depart applies [RingLeft], [ControllerUnreachable], [ControllerDied] or
-// [ControllerExited]. If the node's fencing is unconfirmed and the node has left in the
-// way that the device's report predicts, Depart confirms the fencing.
+// Depart records that the node or its controller has left. The input must be [RingLeft],
+// [ControllerUnreachable], [ControllerDied] or [ControllerExited]. Depart also confirms an
+// unconfirmed fencing if the departure is consistent with the fence device's report.
 func (r *Record) Depart(in Input, now time.Duration) {
 	r.Apply(in, now)
 	switch {
@@ -78,8 +78,8 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// A Verdict is what the DC has to announce after checking a device's report that it fenced
-// a node.
+// A Verdict is the outcome of checking whether a node is really down after a fence device has
+// reported success. The DC announces the verdict to all controllers.
 type Verdict int
 
 // The verdicts.
@@ -124,6 +124,5 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	return v, next
 }
 
-// SetAnnounced records whether this DC has announced the outcome of checking the node's
-// latest fencing report.
+// SetAnnounced records whether this DC has announced the [Verdict] on the node's latest fencing.
 func (r *Record) SetAnnounced(announced bool) { r.report.announced = announced }

@@ -80,8 +80,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.crashes.joined()
 }
 
-// StartedBeforeJoinOf reports whether this node's controller was already in the group at
-// the time of the other node's latest join.
+// StartedBeforeJoinOf reports whether the controller of node r was already in the process group
+// when the other node last completed a join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -89,7 +89,8 @@ func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 // Away reports whether the node has left the cluster and has not yet completed a new join.
 func (r *Record) Away() bool { return r.identity.isAway }
 
-// SameController reports whether run identifies the controller that the node had before it left the cluster.
+// SameController reports whether a controller process ID matches the controller that the node had
+// before it left the cluster. See [Introduction.Run].
 func (r *Record) SameController(run string) bool { return run != "" && run == r.identity.previousRun }
 
 // Working reports whether the node is in the ring and has a healthy controller that has
@@ -130,8 +131,8 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
-// UpSince returns a time at which the node's most recent controller was already running,
-// if such a time is known.
+// UpSince returns the time since which the node's most recent controller is known to have been
+// running. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted after it reported the given

@@ -12,10 +12,10 @@ import "time"
 // than the machine needs to boot, every fencing would hit a rebooted machine and cause yet
 // another fencing.
 //
-// The DC therefore probes such a node, but starts nothing there until the device has
-// answered. Suppose that the probes find nothing and the node is lost at about the time of
-// the answer. Then the node runs no resources, whichever explanation is true. In all other
-// cases the node is fenced again.
+// The DC therefore probes the rebooted node, but starts nothing there until the fence device has
+// answered. If the probes find no resources and the node is lost at about the time of the answer,
+// the node counts as fenced. This is safe under both explanations, because the node runs no
+// resources. In all other cases the node is fenced again.
 
 // lateAnswerLimit limits the time between the loss of a node and a device's answer.
 // Within this limit, the device counts as the cause of the loss.
@@ -37,7 +37,8 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt = now }
 // reports what it runs.
 func (r *Record) MayHaveMissedOrders(now time.Duration) { r.missedAt = now }
 
-// FenceLate records a successful result that arrived after the node had rebooted. See [Record.ConfirmLate].
+// FenceLate records a successful fencing result that arrived after the node had rebooted. See
+// [Record.ConfirmLate].
 func (r *Record) FenceLate(report Report, orderedAt, now time.Duration) {
 	r.late = lateReport{Report: report, orderedAt: orderedAt, arrived: MarkAt(now)}
 }
@@ -50,13 +51,13 @@ func (r *Record) Heard() { r.late = lateReport{} }
 // consider.
 func (r *Record) HasLate() bool { return r.late.arrived.Set }
 
-// ConfirmLate marks a lost node as fenced if two conditions hold: a late fencing result
-// explains the loss, and the node has received no resources since the device was ordered
-// to act.
+// ConfirmLate marks a lost node as fenced on the basis of a result from [Record.FenceLate]. The
+// node must have been lost at about the time of that result. It must also have received no
+// resources since the fence device was ordered to act.
 //
-// The argument empty is true if the CIB shows that the node has been probed and runs nothing.
-// That argument is ignored until the node has joined, because until then the CIB holds the
-// history of the former boot.
+// The "empty" argument is true if the CIB shows that the node has been probed and runs nothing. The
+// argument is ignored until the node has joined, because until then the CIB still holds the
+// operation history from before the reboot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.arrived.Set || r.isPresent() {

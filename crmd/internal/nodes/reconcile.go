@@ -5,7 +5,8 @@ package nodes
 
 import "time"
 
-// CutOffAttr is the attribute of node_state that keeps [Record.AwaitsUnfencing] across restarts of the controllers.
+// CutOffAttr is the node_state attribute that stores [Record.AwaitsUnfencing], so that the flag
+// survives controller restarts.
 const CutOffAttr = "cut_off"
 
 // An Entry summarizes what the status section of the CIB says about a node.
@@ -20,12 +21,12 @@ type Entry struct {
 	Active bool
 }
 
-// Reconcile compares the record with the CIB. The argument replaced is true if the whole
-// document was replaced, as happens when partitions merge.
+// Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the
+// whole CIB was replaced, as happens when partitions merge.
 //
-// If the CIB shows the node as down, the record stores that state, which then survives a
-// loss of the status section. If the record is unverified (see [Registry.Distrust]) and
-// the CIB shows that the node has become a member again, the record's state is discarded.
+// If the CIB shows the node as down, the record copies that state, so the state survives a loss of
+// the status section. If the CIB shows the node as a member again, an unverified record discards
+// its own state; see [Registry.Distrust].
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if e.Up && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
@@ -42,8 +43,7 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	}
 }
 
-// isContradicted reports whether the record is outdated, given a CIB entry that shows the
-// node as up.
+// isContradicted reports whether a CIB entry that shows the node as up overrides this record.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	if e.Remote && r.recordedAsDown {
 		return true
@@ -51,9 +51,9 @@ func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	return r.isUnverified && (replaced || r.recordedAsDown)
 }
 
-// trustsDownEntry reports whether the record should believe a CIB entry that shows the node as
-// down. Such an entry can be out of date. It still shows a remote node as down during a
-// connection attempt, and a cluster node as down during its join.
+// trustsDownEntry reports whether to believe a CIB entry that shows the node as down. Such an entry
+// can be out of date, for example while a remote node is being connected or a cluster node is
+// joining.
 func (r *Record) trustsDownEntry(e Entry) bool {
 	if e.Remote {
 		return r.Is(Unknown, Member)

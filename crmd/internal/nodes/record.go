@@ -25,7 +25,7 @@ func MarkAt(now time.Duration) Mark { return Mark{At: now, Set: true} }
 type Record struct {
 	// ID is the node's ID in the CIB. The ID of a remote node is its name.
 	ID string
-	// Missing is when the node began to be in the ring without a working controller.
+	// Missing is the time since which the node has been in the ring without a working controller.
 	Missing Mark
 	// Isolated is the time at which the node may have lost quorum and begun to stop its own resources.
 	Isolated Mark
@@ -58,7 +58,8 @@ type Record struct {
 
 // Attributes is the DC's knowledge about the transient attributes of a node.
 type Attributes struct {
-	// Expiry is set while the node is away. The attributes are deleted at that time unless the node returns.
+	// Expiry is the time at which the attributes will be deleted unless the node returns. It is set
+	// only while the node is away.
 	Expiry Mark
 	// Stale is set from the time the DC decides to delete the attributes until the CIB confirms the deletion.
 	Stale bool
@@ -88,7 +89,8 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// SawLeave reports whether this node's controller was in the group when the other node's last controller left it.
+// SawLeave reports whether the controller of node r was already in the process group when the other
+// node's last controller left.
 func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.
@@ -117,7 +119,8 @@ func (r *Record) SetController(m messaging.MemberID, now time.Duration) {
 	r.Apply(ControllerJoined, now)
 }
 
-// updateFacts updates the facts that do not depend on the state.
+// updateFacts applies the effects that an input has in every [State], such as a change of ring
+// membership.
 func (r *Record) updateFacts(in Input, now time.Duration) {
 	switch in {
 	case RingEntered:

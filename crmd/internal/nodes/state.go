@@ -57,7 +57,8 @@ const (
 	ControllerUnreachable Input = "controller became unreachable"
 	ControllerExited      Input = "controller exited"
 	ShutdownOrdered       Input = "was told to shut down"
-	// JoinConfirmed means that the controller has confirmed a join, which it never does once it is exiting.
+	// JoinConfirmed means that the controller has confirmed a join. This shows that the controller
+	// is not exiting.
 	JoinConfirmed Input = "confirmed a join"
 	// GroupLost means that this controller lost its own connection to the group.
 	GroupLost Input = "group connection was lost"

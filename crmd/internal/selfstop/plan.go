@@ -110,8 +110,8 @@ func (n Node) buildHistory() *etree.Element {
 	return records.LRM()
 }
 
-// overrideOption sets an option in a new set below parent, and removes all other values of that
-// option there.
+// overrideOption forces an option to a value. It removes every nvpair for the option below the
+// parent element, and then adds a new attribute set that holds the value.
 func overrideOption(parent *etree.Element, setTag, name, value string) {
 	for _, pair := range slices.Collect(document.All(parent, "nvpair")) {
 		if strings.EqualFold(document.Get(pair, "name"), name) {

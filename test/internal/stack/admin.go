@@ -39,8 +39,9 @@ func (w *world) configure(l Line, options, sections string) {
 	w.submit(m.cib, req, func() { w.onWriteAcknowledged(m, note) })
 }
 
-// configureFor changes the configuration, and undoes the change when the step's duration
-// has passed. The callback returns the arguments for the configure method.
+// configureFor changes the configuration, and undoes the change after the step's duration, if it
+// has one. The callback returns the XML to apply. It is called with true to make the change, and
+// with false to undo it.
 func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
 	options, sections := change(true)
 	w.configure(l, options, sections)

@@ -41,8 +41,8 @@ func (w *world) checkLeak(m *machine, s *service) {
 	}
 }
 
-// checkInstanceLimit counts the machines other than m on which the instance has the given role.
-// It checks that the count is below the limit.
+// checkInstanceLimit checks that one more machine may run a resource instance in a role. The number
+// of machines other than m that run the instance in that role must be below the limit.
 func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {

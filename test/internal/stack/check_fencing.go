@@ -186,8 +186,8 @@ func (w *world) onFenced(by *controller, target *machine, conclusive bool) {
 	}
 }
 
-// recordKnownDown records that the controllers in a ring know that a machine is down.
-// This takes effect only if the ring lasts long enough to deliver the message.
+// recordKnownDown records that a ring's controllers have been told that a machine is down. The
+// record takes effect only if the ring lasts long enough to deliver the message.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims := m.fencingStatus.claims

@@ -227,8 +227,8 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	return ""
 }
 
-// isRunning reports whether the resource is running. A promotable resource must also
-// be promoted. If a machine is given, only that machine is considered.
+// isRunning reports whether the resource is running. A promotable resource must also be promoted.
+// If the last argument is not nil, only that machine is considered.
 func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
 		if on != nil && m != on || m.remote == nil && m.side != able[0].side {

@@ -89,9 +89,10 @@ crash-service resource=web after=5s`)
 	}
 }
 
-// The resource db is promoted on node2, which is slow to join again. The DC must not order a
-// promotion on node3, because the earlier releases check no certificate before they promote.
-// The simulated node3 runs this release's check, so the test looks at the order itself.
+// The resource db is promoted on node2, which is slow to rejoin. The DC must not order a second
+// promotion on node3, because a node with an earlier release would obey without checking the safety
+// certificate. The simulated node3 does check certificates, so the test inspects the DC's order
+// instead of its effect.
 func TestDCOrdersNoSecondPromotionOnAnOlderNode(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a join in time", "4s"},

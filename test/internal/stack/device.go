@@ -81,12 +81,12 @@ type agentStart struct {
 // the target is down. That is possible only if the target has rejoined since the agent began.
 // There are two cases.
 //
-// If nodes other than the target joined or left as well, the DC may never have seen the
-// operation, or may have closed it.
+// In the first case, nodes other than the target have also joined or left. The current DC may then
+// never have seen the fencing operation, or may have abandoned it.
 //
-// If the target has a new controller, the agent may have acted before the target rebooted.
-// The target then has to be fenced again, unless the cluster is in contact with it and has
-// probed every resource on it.
+// In the second case, the target has a new controller, so the fence agent may have acted before the
+// target rebooted. The target must then be fenced again, unless the cluster is in contact with the
+// target and has probed every resource there.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus

@@ -62,10 +62,11 @@
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //
-// By default, a step waits until the cluster is at rest. With "healed", it also waits for the
-// end of all earlier faults. With "after", it waits for the given time instead. With "on", it
-// first waits for a moment. A moment is the beginning of an agent's action (start, stop,
-// promote, demote, migrate_to, migrate_from, probe), or one of queued, fence, join and merge.
+// By default, a step waits until the cluster is at rest. With "healed", it also waits for the end
+// of all earlier faults. With "after", it waits for a fixed time instead. With "on", it first waits
+// for an event, called a moment. A moment is the beginning of an agent's action (start, stop,
+// promote, demote, migrate_to, migrate_from, probe), or one of the events "queued", "fence", "join"
+// and "merge".
 //
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "it" (the machine where the
 // moment happened) or "peer" (the other end of a migration or fencing).

@@ -123,8 +123,8 @@ func (g *generator) pickMoment(verb string) string {
 	return oneOf(g, moments...)
 }
 
-// pickTarget returns a selector for a machine. If atMoment is true, the selector may name a
-// machine that was involved in the last awaited event.
+// pickTarget returns a random machine selector, such as "dc" or "host:RESOURCE". If atMoment is
+// true, the step waits for an event, and the selector may name a machine involved in that event.
 func (g *generator) pickTarget(atMoment bool) string {
 	switch {
 	case atMoment && g.percent(70):

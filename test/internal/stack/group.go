@@ -84,9 +84,9 @@ func (r *ring) membersOf(g group) []*member {
 	return list
 }
 
-// announce tells each member of a group how the group has changed. For a new ring, the
-// argument previous holds the ring that each daemon came from. A member that came from
-// another ring has missed messages, so it is reported as having left and joined.
+// announce tells each member of a process group how the group has changed. When a new ring has
+// formed, the "previous" map holds each daemon's former ring. A member from a different ring has
+// missed messages, so it is reported as having left and rejoined.
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
 	for _, to := range members {

@@ -32,7 +32,8 @@ import "os"
 var activeMutant = os.Getenv("QUORATE_MUTANT")
 `
 
-// mutatedSources returns the files that contain all mutants, by their absolute paths.
+// mutatedSources applies the edits of all mutants. It returns the contents of the edited files,
+// keyed by absolute path.
 func mutatedSources(t *testing.T) map[string]string {
 	t.Helper()
 	conditions := map[edit][]string{}

@@ -74,9 +74,9 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// call simulates a request to a server process. The callback handle runs in the server,
-// and replies by calling its argument with a function that then runs in the client. If the
-// server is down or dies before replying, the callback lost runs instead.
+// call simulates a request to a server process. The "handle" callback runs in the server. To reply,
+// it passes a function to "answer", and that function then runs in the client. If the server is
+// down or dies before replying, the "lost" callback runs in the client instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
 		p.post(answerStream, lost)

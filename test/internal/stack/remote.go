@@ -51,8 +51,9 @@ func (r *remoteSide) wentDown() {
 	r.host, r.holder, r.session = nil, nil, nil
 }
 
-// shutDown asks the cluster node that holds the connection to drain the remote machine. If
-// no node holds it, the remote daemon just stops. If the daemon is dead, nothing is left to wait for.
+// shutDown shuts the remote machine down. It asks the cluster node that holds the connection to
+// stop the machine's resources first. If no node holds the connection or the remote daemon is dead,
+// the machine's daemons stop at once.
 func (r *remoteSide) shutDown() {
 	r.m.stopping = true
 	if r.holder == nil || !r.m.procs[executorDaemon].alive() {

@@ -97,8 +97,8 @@ func (w *world) runStep() {
 	w.nextStep()
 }
 
-// pick returns the machine that a selector names. If the selector does not apply at this
-// time, it returns the first node.
+// pick returns the machine that a selector, such as "dc" or "host:RESOURCE", refers to. If no
+// machine matches at this time, it returns the first node.
 func (w *world) pick(selector string) *machine {
 	var m *machine
 	switch kind, name, _ := strings.Cut(selector, ":"); kind {

@@ -45,8 +45,9 @@ func (v variant) without(part string) variant {
 	return v
 }
 
-// keepsGuarantees runs a scenario and its control with several timings, because the timing
-// decides whether a failed agent has done its work. If check is not nil, it examines the trace.
+// keepsGuarantees checks that a faulty scenario and its control scenario both keep the guarantees.
+// It tries several timings, because the timing determines whether an agent finishes its work before
+// it fails. The optional callback examines the trace of each run.
 func keepsGuarantees(t *testing.T, control, faulty variant, check func(trace string) string) {
 	t.Helper()
 	for i, v := range []variant{control, faulty} {

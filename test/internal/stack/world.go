@@ -25,7 +25,7 @@ const (
 type Failure struct {
 	// Checker is "G1" to "G5", or "panic" if the product or the model panicked.
 	Checker string
-	// Kind says what went wrong, in words that are the same for all seeds.
+	// Kind describes what went wrong. The text is the same for every seed that fails in this way.
 	Kind string
 	// Detail names the resources and nodes.
 	Detail string
