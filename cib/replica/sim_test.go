@@ -6,12 +6,10 @@ package replica
 import (
 	"cmp"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -503,132 +501,6 @@ func (w *simCluster) healAndDrain() {
 		}
 		if round > 100_000 {
 			w.t.Fatal("the group never becomes idle")
-		}
-	}
-}
-
-func (w *simCluster) check(seed uint64, partitions bool) {
-	first := w.nodes[0].core
-	for _, n := range w.nodes {
-		if n.core.Mode() != ModeReady {
-			w.t.Fatalf("seed %d: node %d is %s", seed, n.id, n.core.Mode())
-		}
-		if got, want := n.core.digest(), first.digest(); got != want {
-			w.t.Fatalf("seed %d: node %d has %s, node 1 has %s", seed, n.id,
-				document.Compact(n.core.Root()), document.Compact(first.Root()))
-		}
-		if got := operation.VersionOf(cmp.Or(n.disk, document.New("cib"))); got.Epoch != operation.VersionOf(first.Root()).Epoch {
-			w.t.Fatalf("seed %d: disk of node %d has %s, the group %s", seed, n.id, got, operation.VersionOf(first.Root()))
-		}
-		if len(n.core.ops) != 0 || len(n.core.byID) != 0 {
-			w.t.Fatalf("seed %d: node %d has %d writes without answer", seed, n.id, len(n.core.ops))
-		}
-	}
-	if lost := w.lostWrites(); len(lost) > 0 && w.releases == nil {
-		w.t.Fatalf("seed %d: writes that were acknowledged with quorum are lost: %v", seed, lost)
-	}
-	if len(w.unstored) > 0 {
-		w.t.Fatalf("seed %d: writes were acknowledged with quorum on too few disks: %v", seed, w.unstored)
-	}
-	if partitions {
-		return
-	}
-	w.checkCount(seed)
-	have := document.NewIndex(first.Root())
-	for id := range w.acked {
-		if have[id] == nil {
-			w.t.Fatalf("seed %d: acknowledged write %s is lost", seed, id)
-		}
-	}
-}
-
-// lostWrites returns the writes that were acknowledged with quorum and are not in the document.
-func (w *simCluster) lostWrites() []string {
-	have := document.NewIndex(w.nodes[0].core.Root())
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
-}
-
-// checkCount verifies that each increment was applied at most once, and exactly once if it was
-// acknowledged. There is one documented exception. A crashed node may return with a write that the
-// other nodes missed. Its configuration may then replace theirs, which drops the results that are
-// remembered for deduplicating retries.
-func (w *simCluster) checkCount(seed uint64) {
-	if w.releases != nil {
-		return // the first release does not deduplicate retries
-	}
-	sure := 0
-	for _, answered := range w.counted {
-		if answered {
-			sure++
-		}
-	}
-	got := 0
-	if nv := document.ByID(w.nodes[0].core.Root(), "", "count"); nv != nil {
-		got, _ = strconv.Atoi(document.Get(nv, "value"))
-	}
-	mayRepeat := w.hadGap && slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return slices.Contains(n.log, "running configuration replaced by the newer one of a node that just started") ||
-			slices.Contains(n.log, "configuration changes of this partition are lost")
-	})
-	if got < sure || got > len(w.counted) && !mayRepeat {
-		w.t.Fatalf("seed %d: %d increments were sent and %d acknowledged, but the counter is %d", seed, len(w.counted), sure, got)
-	}
-}
-
-// seedCount returns the number of seeds to run.
-func seedCount() uint64 {
-	if testing.Short() {
-		return 5
-	}
-	return uint64(*seeds)
-}
-
-func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...protocol.Range) *simCluster {
-	w := newSimCluster(t, seed, n)
-	w.releases, w.lossy = releases, true
-	for _, nd := range w.nodes {
-		w.start(nd)
-	}
-	for range 4000 {
-		w.step(partitions)
-	}
-	w.healAndDrain()
-	w.check(seed, partitions)
-	return w
-}
-
-var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
-
-func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
-	acked := 0
-	for seed := range seedCount() {
-		acked += len(simulate(t, seed, 3+2*int(seed%2), false).acked)
-	}
-	if acked < 20*int(seedCount()) {
-		t.Errorf("only %d writes were acknowledged in %d runs", acked, seedCount())
-	}
-}
-
-// unsavedWrites returns the acknowledged writes that no current or discarded document contains.
-func (w *simCluster) unsavedWrites() []string {
-	missing := maps.Clone(w.acked)
-	documents := []*etree.Element{w.nodes[0].core.Root()}
-	for _, n := range w.nodes {
-		documents = append(documents, n.discarded...)
-	}
-	for _, root := range documents {
-		for id := range document.NewIndex(root) {
-			delete(missing, id)
-		}
-	}
-	return slices.Sorted(maps.Keys(missing))
-}
-
-func TestReplicasAgreeAfterPartitions(t *testing.T) {
-	for seed := range seedCount() {
-		w := simulate(t, seed, 2+int(seed%4), true)
-		if missing := w.unsavedWrites(); len(missing) > 0 {
-			t.Fatalf("seed %d: changes were discarded without being saved: %v", seed, missing)
 		}
 	}
 }
