@@ -151,3 +151,13 @@ func (c *Config) validate() error {
 	need(found, "this node is not in the nodelist")
 	return errors.Join(errs...)
 }
+
+// quorumConfig returns the quorum settings together with the votes in the nodelist.
+func (c *Config) quorumConfig() quorum.Config {
+	q := c.Quorum
+	q.NodeVotes = make(map[messaging.NodeID]uint32, len(c.Nodes))
+	for _, n := range c.Nodes {
+		q.NodeVotes[n.ID] = n.Votes
+	}
+	return q
+}

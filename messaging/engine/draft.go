@@ -206,7 +206,11 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.updatePeers()
 	e.ringMTU = c.Totem.MTU
 	e.reconfigureRing(c.Totem)
-	e.reconfigureVotes(c.Quorum, c.Device)
+	e.reconfigureVotes(c.quorumConfig(), c.Device)
+	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
+		e.cfg.Log.Warn("the reload changed the votes of nodes; check that all nodes have applied it, or two partitions may become quorate",
+			"setting", "quorum_votes")
+	}
 	if c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes {
 		e.warnIfAbsentNodesCountDifferently("expected_votes")
 	}

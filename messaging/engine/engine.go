@@ -176,7 +176,7 @@ func (e *Engine) makeCores() error {
 	if err != nil {
 		return err
 	}
-	q, notes := cfg.Quorum.Normalize()
+	q, notes := cfg.quorumConfig().Normalize()
 	for _, n := range notes {
 		cfg.Log.Warn("quorum options changed", "reason", n)
 	}

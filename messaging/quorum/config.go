@@ -27,6 +27,9 @@ const DefaultWindow = 10 * time.Second
 type Config struct {
 	Self  messaging.NodeID
 	Votes uint32
+	// NodeVotes holds the votes of every node in the nodelist. It is empty if there is no nodelist,
+	// and must not be modified.
+	NodeVotes map[messaging.NodeID]uint32
 	// ExpectedVotes is the total of the votes of all nodes and the device.
 	ExpectedVotes uint32
 	// TwoNode makes one of two votes sufficient. It implies WaitForAll unless that is
@@ -96,6 +99,17 @@ func (c Config) Normalize() (Config, []string) {
 		c.Window = DefaultWindow
 	}
 	return c, notes
+}
+
+// ChangesVotesOf reports whether this configuration gives other votes to a node that is also in the
+// nodelist of the old configuration.
+func (c Config) ChangesVotesOf(old Config) bool {
+	for id, votes := range c.NodeVotes {
+		if before, listed := old.NodeVotes[id]; listed && before != votes {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Config) validate() error {

@@ -110,6 +110,7 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	c.quorate = (c.quorum <= total || c.winsTie(total)) && c.accepted || c.hasMasterVote()
 	if c.quorate {
 		c.tie, c.epoch = c.tieBreaker(), max(c.ring, 1)
+		c.mixed, c.olderTie = len(c.participants()) < len(c.members), 0
 	}
 	return out
 }

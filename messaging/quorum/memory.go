@@ -19,6 +19,8 @@ type Memory struct {
 	Target uint32
 	// Full is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
+	// Mixed is true if the node's last quorate view included a node of an older release.
+	Mixed bool
 }
 
 // isInformed reports whether the node that sent this Info can be trusted to remember the quorum
@@ -80,7 +82,7 @@ func (c *Core) latestQuorateInfo() (out Info) {
 // adoptLatestRules copies the most recent quorum rule and the most recent proposed rule from the
 // members' Info. The parameter is the Info of the member that was quorate most recently.
 func (c *Core) adoptLatestRules(latest Info) {
-	c.round = round{}
+	c.round, c.olderTie = round{}, 0
 	if !c.usesRules() {
 		c.rule, c.next = Rule{}, Rule{}
 		return
@@ -88,6 +90,9 @@ func (c *Core) adoptLatestRules(latest Info) {
 	onlyOlderReleases := latest.Epoch > 0
 	for _, id := range c.members {
 		in := c.nodes[id].info
+		if in.Epoch == latest.Epoch && (in.Memory == nil || in.Memory.Mixed) {
+			c.olderTie = latest.Tie
+		}
 		if m := in.Memory; m != nil {
 			c.rule, c.next = newerRule(c.rule, m.Rule), newerRule(c.next, m.Next)
 			c.round.uninformed = c.round.uninformed || !m.Informed

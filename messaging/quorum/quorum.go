@@ -38,6 +38,11 @@ type Core struct {
 	rule, next Rule
 	informed   bool
 	target     uint32
+	mixed      bool
+
+	// This is the tie breaker that nodes of older releases chose in the latest quorate view that
+	// any member has had. It is 0 if that view had no such nodes, or once this view is quorate.
+	olderTie messaging.NodeID
 
 	accepted bool // the rules, or an administrator, allow this membership to be quorate
 	round    round
@@ -89,7 +94,7 @@ func (c *Core) Info() Info {
 	in := c.nodes[c.cfg.Self].info
 	in.Flags, in.Tie, in.Epoch = c.device, c.tie, c.epoch
 	in.Base, in.Expected = c.base, c.expected
-	in.Memory = &Memory{Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes()}
+	in.Memory = &Memory{Rule: c.rule, Next: c.next, Informed: c.informed, Target: c.target, Full: c.fullVotes(), Mixed: c.mixed}
 	for _, f := range []struct {
 		on  bool
 		bit Flags
@@ -182,6 +187,11 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 		return nil
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
+	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
+		// A member that applies a missed reload creates its rule alone. The proposer must know
+		// that rule in order to replace it.
+		c.rule = in.Memory.Rule
+	}
 	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
 		return c.setExpected(nil, c.cfg.ExpectedVotes)
@@ -290,14 +300,16 @@ func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	return 2*(c.votesOf(members)+c.cfg.Device.Votes) < c.expected
 }
 
-// votesOf sums the votes of the given nodes. A node that has never been seen counts as
-// one vote.
+// votesOf sums the votes of the given nodes. A node that has never been seen has its votes from the
+// nodelist. Without a nodelist, it is assumed to have as many votes as this node, and at least one.
 func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	for _, id := range members {
 		if n := c.nodes[id]; n != nil {
 			votes += n.info.Votes
+		} else if listed, ok := c.cfg.NodeVotes[id]; ok {
+			votes += listed
 		} else {
-			votes++
+			votes += max(c.cfg.Votes, 1)
 		}
 	}
 	return votes

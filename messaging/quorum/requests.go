@@ -103,7 +103,7 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // It must be called in the total order.
 //
 // Reconfigure also undoes any extra votes that an administrator gave to nodes at run time. Those
-// votes raised the expected votes, which drop back once the members have announced their configured
+// votes raised the expected votes, which drop back when the members announce their configured
 // votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
@@ -123,6 +123,7 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	}
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
+	c.applyNodeVotes(cfg)
 	self := c.nodes[c.cfg.Self]
 	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
@@ -132,4 +133,26 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		return c.setExpected(out, cfg.ExpectedVotes)
 	}
 	return c.recalculate(out)
+}
+
+// applyNodeVotes gives all nodes the votes of a new nodelist in one step. A mixture of old and new
+// votes could exceed the expected votes, and would raise them.
+//
+// Some members may miss the reload and keep the old votes. A [Rule] therefore holds later
+// memberships to the old votes until all members have confirmed the new ones. It also holds the
+// current membership if that has no quorum, because another partition may have quorum.
+func (c *Core) applyNodeVotes(cfg Config) {
+	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
+		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)
+		if !c.rule.exists() {
+			c.rule.Expected = c.nodes[c.cfg.Self].info.Expected
+		}
+		c.accepted = c.accepted && (c.quorate || c.isAccepted(false))
+	}
+	c.cfg.NodeVotes = cfg.NodeVotes
+	for id, n := range c.nodes {
+		if votes, listed := cfg.NodeVotes[id]; listed {
+			n.info.Votes = min(votes, MaxVotes)
+		}
+	}
 }

@@ -65,24 +65,41 @@ func (c *Core) wantedRule() Rule {
 	if c.cfg.AutoTieBreaker {
 		r.Tie = c.tieBreaker()
 	}
-	members := map[messaging.NodeID]uint32{}
-	for _, id := range c.members {
-		members[id] = c.nodes[id].info.Votes
-	}
+	r.Voters = c.wantedVoters(r.Expected)
+	return r
+}
+
+// wantedVoters returns the voters of a rule with the given expected votes. It includes as many
+// absent nodes as those votes allow.
+func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
+	present, _ := c.nodeVotes()
+	listed, previous := c.withMemberVotes(c.cfg.NodeVotes), c.withMemberVotes(c.rule.Voters)
 	switch {
-	case r.Expected < c.rule.Expected || present >= r.Expected:
+	case len(c.cfg.NodeVotes) > 0 && sumOf(listed) <= uint64(expected):
+		return listed
+	case expected < c.rule.Expected || present >= expected:
 		// When the expected votes are lowered, only the present nodes may vote. For example, nodes
 		// 1, 2 and 3 of four lower the expected votes to three. If node 4 could still vote and node
 		// 3 then joined it, each side would have two of three votes.
-		r.Voters = members
-	case len(c.rule.Voters) > 0:
-		r.Voters = maps.Clone(c.rule.Voters)
-		maps.Copy(r.Voters, members)
-		if sumOf(r.Voters) > uint64(r.Expected) {
-			r.Voters = members
-		}
+		return c.withMemberVotes(nil)
+	case len(c.rule.Voters) == 0:
+		return nil
+	case len(c.cfg.NodeVotes) == 0 && expected > c.rule.Expected && expected >= c.highestFullVotes():
+		return nil // the added nodes are unknown, but the expected votes cover all nodes
+	case sumOf(previous) <= uint64(expected):
+		return previous
 	}
-	return r
+	return c.withMemberVotes(nil)
+}
+
+// withMemberVotes returns a copy of the given voters that also holds the members' current votes.
+func (c *Core) withMemberVotes(voters map[messaging.NodeID]uint32) map[messaging.NodeID]uint32 {
+	out := map[messaging.NodeID]uint32{}
+	maps.Copy(out, voters)
+	for _, id := range c.members {
+		out[id] = c.nodes[id].info.Votes
+	}
+	return out
 }
 
 func sumOf(voters map[messaging.NodeID]uint32) (sum uint64) {

@@ -47,7 +47,7 @@ func (r Rule) hasSameTerms(other Rule) bool {
 
 // newerRule returns the more recent of two rules, or the stricter one if their IDs are equal.
 func newerRule(a, b Rule) Rule {
-	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected)) < 0 {
+	if cmp.Or(a.ID.compare(b.ID), cmp.Compare(a.Expected, b.Expected), cmp.Compare(len(a.Voters), len(b.Voters))) < 0 {
 		return b
 	}
 	return a
@@ -63,7 +63,7 @@ func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDow
 
 // needsRule reports whether a configured option changes the tie breaker or the expected votes at
 // run time. Without such an option, no [Rule] exists until an administrator lowers the expected
-// votes.
+// votes or a reload changes the votes of a node.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
 // isAccepted reports whether the quorum rules allow this membership to be quorate. The membership
@@ -108,16 +108,21 @@ func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 }
 
 // hasAllVotes reports whether this partition has all votes of the cluster, in which case no other
-// partition exists. It uses the highest total that any member knows.
+// partition exists.
 func (c *Core) hasAllVotes() bool {
+	votes, _ := c.nodeVotes()
+	return votes >= c.highestFullVotes()
+}
+
+// highestFullVotes returns the highest total of the cluster's votes that any member knows.
+func (c *Core) highestFullVotes() uint32 {
 	all := c.fullVotes()
 	for _, id := range c.members {
 		if m := c.nodes[id].info.Memory; m != nil {
 			all = max(all, m.Full)
 		}
 	}
-	votes, _ := c.nodeVotes()
-	return votes >= all
+	return all
 }
 
 // fullVotes returns the total votes of the cluster as far as this node knows, including the votes
@@ -131,7 +136,13 @@ func (c *Core) fullVotes() uint32 {
 
 // hasTieBreaker reports whether a rule's tie breaker node is in this partition. A tie breaker that
 // has restarted is ignored, because it may have won a tie for the other half before the restart.
+//
+// Nodes of older releases replace the tie breaker without a round. The node that they have chosen
+// must be present too.
 func (c *Core) hasTieBreaker(r Rule) bool {
+	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
+		return false
+	}
 	return c.cfg.AutoTieBreaker && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()
 }
 

@@ -184,7 +184,10 @@ func (o *options) configFor(id messaging.NodeID) quorum.Config {
 	cfg := o.cfg
 	cfg.Self = id
 	if o.weights != nil {
-		cfg.Votes = o.weights[id-1]
+		cfg.Votes, cfg.NodeVotes = o.weights[id-1], map[messaging.NodeID]uint32{}
+		for i, votes := range o.weights {
+			cfg.NodeVotes[messaging.NodeID(i+1)] = votes
+		}
 	}
 	return cfg
 }

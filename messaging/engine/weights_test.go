@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+)
+
+// assignVotes gives node i+1 the votes at index i.
+func assignVotes(c *engine.Config, votes []uint32) {
+	c.Nodes = append([]engine.Node(nil), c.Nodes...)
+	c.Quorum.Votes, c.Quorum.ExpectedVotes = votes[c.Self-1], 0
+	for i := range c.Nodes {
+		c.Nodes[i].Votes = votes[c.Nodes[i].ID-1]
+		c.Quorum.ExpectedVotes += c.Nodes[i].Votes
+	}
+	c.Digest = sha256.Sum256(fmt.Append(nil, votes))
+}
+
+// reweighedLab starts a cluster with the first list of votes. A reload reads the second list.
+func reweighedLab(t *testing.T, before, after []uint32) *fileLab {
+	f := threeNodeConfig()
+	f.nodes = side{1, 2, 3, 4}[:len(before)]
+	l := newFileLab(t, f)
+	tune := l.Tune
+	l.Tune = func(c *engine.Config) {
+		tune(c)
+		assignVotes(c, before)
+		read := c.Read
+		c.Read = func(ctx context.Context) (*engine.Draft, error) {
+			d, err := read(ctx)
+			if err == nil {
+				assignVotes(&d.Config, after)
+				d.Digest, d.Text = d.Config.Digest, fmt.Append(nil, after)
+			}
+			return d, err
+		}
+	}
+	for _, id := range f.nodes {
+		l.Start(id)
+	}
+	t.Cleanup(l.StopAll)
+	awaitAll(l, f.nodes...)
+	time.Sleep(5 * time.Second)
+	return l
+}
+
+func currentViewOf(t *testing.T, l *conformance.Lab, id messaging.NodeID) messaging.QuorumView {
+	t.Helper()
+	s, err := l.Nodes[id].Bus.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.View
+}
+
+// A reload moves one vote from node 1 to node 4 while all nodes are present. A minute later, nodes
+// 1 and 2 fail. Nodes 3 and 4 have three of five votes. The control starts with the final votes.
+func TestMajorityIsQuorateAfterReloadMovedAVote(t *testing.T) {
+	withControl(t, func(t *testing.T, moved bool) {
+		before, after := []uint32{1, 1, 1, 2}, []uint32{1, 1, 1, 2}
+		if moved {
+			before = []uint32{2, 1, 1, 1}
+		}
+		l := reweighedLab(t, before, after)
+		if err := l.reload(1); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		splitInto(l.Lab, side{1}, side{2}, side{3, 4})
+		time.Sleep(time.Minute)
+		if v := currentViewOf(t, l.Lab, 4); !v.Quorate {
+			t.Errorf("no quorum with %d of %d votes, although %d are enough", v.TotalVotes, v.ExpectedVotes, v.Quorum)
+		}
+	})
+}
+
+// A reload moves two votes from node 3 to node 1 while all nodes are present. The expected votes
+// stay the same. Node 3 is cut off just before the last node agrees to the reload.
+func TestInterruptedReloadOfVotesLeavesOneQuorum(t *testing.T) {
+	withControl(t, func(t *testing.T, interrupted bool) {
+		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
+		gate := l.gate(1)
+		asked := make(chan error, 1)
+		go func() { asked <- l.reload(1) }()
+		time.Sleep(500 * time.Millisecond)
+		// Send from node 1, because the last sender holds the token while the ring is idle.
+		if _, err := l.Nodes[1].Bus.Join(t.Context(), "g"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Millisecond)
+		if interrupted {
+			splitInto(l.Lab, side{1, 2}, side{3})
+		}
+		close(gate)
+		if err := <-asked; err != nil {
+			t.Logf("the reload failed: %v", err)
+		}
+		time.Sleep(time.Second)
+		splitInto(l.Lab, side{1, 2}, side{3})
+		requireOneQuorateSide(t, l.Lab, side{1, 2}, side{3})
+	})
+}
+
+// Nodes 1 and 3 are quorate. Node 3 restarts and joins node 2, whose votes it has not seen yet. The
+// lease must keep nodes 2 and 3 from being quorate before node 1 has lost quorum.
+func TestLeaseHoldsWithUnequalVotes(t *testing.T) {
+	withControl(t, func(t *testing.T, unequal bool) {
+		votes := []uint32{1, 1, 1}
+		if unequal {
+			votes = []uint32{2, 2, 1}
+		}
+		l := votingLab(t, 3, "lease: 3000", func(c *engine.Config) { assignVotes(c, votes) })
+		splitInto(l, side{1, 3}, side{2})
+		l.Await(1, true, 1, 3)
+		time.Sleep(time.Minute)
+		l.Kill(3)
+		splitInto(l, side{1}, side{2, 3})
+		l.Start(3)
+		var overlap time.Duration
+		for range 1000 {
+			time.Sleep(10 * time.Millisecond)
+			if currentViewOf(t, l, 2).Quorate && currentViewOf(t, l, 1).Quorate {
+				overlap += 10 * time.Millisecond
+			}
+		}
+		l.Await(2, true, 2, 3)
+		if overlap > 0 {
+			t.Errorf("nodes 1 and 2 were both quorate in different partitions for %s", overlap)
+		}
+	})
+}
+
+// All nodes start while the arbitration server is unreachable. As in corosync, wait_for_all waits
+// for all expected votes, including those of the device.
+func TestWaitForAllWaitsForTheDevice(t *testing.T) {
+	withControl(t, func(t *testing.T, unreachable bool) {
+		w := newWitness()
+		var restarted atomic.Bool
+		options := "wait_for_all: 1\ndevice {\nmodel: net\nnet {\nhost: 192.0.2.9\nalgorithm: lms\n}\n}"
+		l := votingLab(t, 2, options, func(c *engine.Config) {
+			if restarted.Load() && unreachable {
+				w.cut(c.Self)
+			}
+			w.attach(c)
+		})
+		l.Stop(1)
+		l.Stop(2)
+		time.Sleep(time.Minute)
+		restarted.Store(true)
+		l.StartAll()
+		time.Sleep(5 * time.Minute)
+		if v := currentViewOf(t, l, 1); v.Quorate == unreachable || v.WaitForAll != unreachable {
+			t.Errorf("quorate is %v with %d of %d votes and the nodes %+v", v.Quorate, v.TotalVotes, v.ExpectedVotes, v.Nodes)
+		}
+	})
+}

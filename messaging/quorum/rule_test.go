@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quorum
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A reload adds nodes 5 and 6 to a cluster of four. Node 1 fails before they start. The expected
+// votes have never been lowered. The control has no auto_tie_breaker.
+func TestAddedNodesCountTowardAMajority(t *testing.T) {
+	for name, tieBreaker := range map[string]bool{"control": false, "fault": true} {
+		t.Run(name, func(t *testing.T) {
+			b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
+			cfg := Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: tieBreaker}
+			b.start(t, cfg, first...)
+			b.installView(first)
+			cfg.ExpectedVotes = 6
+			b.finishRounds(first, b.each(first, func(c *Core) []Action {
+				own := cfg
+				own.Self = c.cfg.Self
+				return c.Reconfigure(own)
+			}))
+			for _, id := range first {
+				b.deliverTells(id, []Action{&Tell{}})
+			}
+			b.installView(nodeIDs{2, 3, 4})
+			b.start(t, cfg, 5, 6)
+			if len(b.quorateSides(nodeIDs{2, 3, 4, 5, 6})) == 0 {
+				t.Errorf("five of six nodes have no quorum: %+v", b.cores[2].Result())
+			}
+		})
+	}
+}
+
+// Nodes 1, 2 and 3 run an older release. Nodes 2, 3 and 4 lose node 1, and the older nodes make
+// node 2 the tie breaker at once, so nodes 2 and 3 stay quorate by themselves. Node 4 counts the
+// votes of that ring too, but is cut off before it sends its proposal. It then joins node 1.
+func TestUpgradedNodeDoesNotUseAReplacedTieBreaker(t *testing.T) {
+	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
+		t.Run(name, func(t *testing.T) {
+			b := newTestCluster()
+			b.start(t, Config{Votes: 1, ExpectedVotes: 4, AutoTieBreaker: true}, 4)
+			c := b.cores[4]
+			sync := func(seq uint64, members nodeIDs, older Info) map[messaging.NodeID][]Action {
+				infos := map[messaging.NodeID]Info{}
+				for _, id := range members {
+					infos[id] = older
+				}
+				infos[4] = c.Info()
+				return map[messaging.NodeID][]Action{4: c.Synced(seq, members, infos)}
+			}
+			older := Info{Votes: 1, Expected: 4, Flags: FlagQuorate, Tie: 1, Epoch: 8}
+			b.finishRounds(nodeIDs{4}, sync(12, nodeIDs{1, 2, 3, 4}, older))
+			older.Epoch = 12
+			if actions := sync(16, nodeIDs{2, 3, 4}, older); !interrupted {
+				b.finishRounds(nodeIDs{4}, actions)
+			}
+			older.Flags = 0
+			sync(20, nodeIDs{1, 4}, older)
+			if c.Result().Quorate {
+				t.Error("node 4 is quorate with node 1, while nodes 2 and 3 are quorate with the new tie breaker")
+			}
+		})
+	}
+}
+
+// weighted returns the configuration of a node in a cluster where node i+1 has the votes at index i.
+func weighted(self messaging.NodeID, votes ...uint32) Config {
+	cfg := Config{Self: self, Votes: votes[self-1], NodeVotes: map[messaging.NodeID]uint32{}}
+	for i, v := range votes {
+		cfg.NodeVotes[messaging.NodeID(i+1)] = v
+		cfg.ExpectedVotes += v
+	}
+	return cfg
+}
+
+// A reload moves two votes from node 3 to node 1. Node 3 stops receiving messages at each possible
+// point: before the reload, before the proposal, or before one of the three confirmations.
+func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
+	const messages = 5
+	for received := range messages + 1 {
+		b, all := newTestCluster(), nodeIDs{1, 2, 3}
+		for _, id := range all {
+			b.start(t, weighted(id, 1, 1, 3), id)
+		}
+		b.installView(all)
+		sent := 0
+		receivers := func() nodeIDs {
+			if sent++; sent > received {
+				return all[:2]
+			}
+			return all
+		}
+		b.runRounds(all, b.each(receivers(), func(c *Core) []Action { return c.Reconfigure(weighted(c.cfg.Self, 3, 1, 1)) }), receivers)
+		got := b.quorateSides(all[:2], all[2:])
+		if len(got) > 1 || received == messages && (len(got) == 0 || got[0][0] != 1) {
+			t.Errorf("after %d messages, the quorate partitions are %v", received, got)
+		}
+	}
+}
+
+// Node 3 applies a reload that the other nodes already run. The old votes must not outlast that.
+func TestMissedReloadOfVotesLeavesNoOldRule(t *testing.T) {
+	b := newTestCluster()
+	b.start(t, weighted(1, 3, 1, 1), 1)
+	b.start(t, weighted(2, 3, 1, 1), 2)
+	b.start(t, weighted(3, 1, 3, 1), 3)
+	b.installView(nodeIDs{1, 2, 3})
+	b.deliverTells(3, b.cores[3].Reconfigure(weighted(3, 3, 1, 1)))
+	if rule := b.cores[3].rule; rule.Voters[1] != 3 || rule.Voters[2] != 1 {
+		t.Errorf("node 3 has the rule %+v", rule)
+	}
+}
+
+// A reload adds nodes 5 and 6 to the nodelist. Their votes count as soon as they start.
+func TestListedNodesCountTowardAMajority(t *testing.T) {
+	b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
+	config := func(id messaging.NodeID, count int) Config {
+		cfg := weighted(id, []uint32{1, 1, 1, 1, 1, 1}[:count]...)
+		cfg.AutoTieBreaker = true
+		return cfg
+	}
+	for _, id := range first {
+		b.start(t, config(id, 4), id)
+	}
+	b.installView(first)
+	b.finishRounds(first, b.each(first, func(c *Core) []Action { return c.Reconfigure(config(c.cfg.Self, 6)) }))
+	b.start(t, config(5, 6), 5, 6)
+	if len(b.quorateSides(nodeIDs{3, 4, 5, 6})) == 0 {
+		t.Errorf("four of six nodes have no quorum: %+v", b.cores[3].Result())
+	}
+}
