@@ -30,8 +30,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.invokeCancel(m)
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
-	case isActivating(a.Operation) && l.isFrozenForWatchdog():
-		l.ack(m.Key, "with watchdog fencing, a node without quorum starts and promotes nothing", cib.Version{})
+	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
+		l.ack(m.Key, "with fencing enabled, a node without quorum starts, promotes and migrates nothing", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {

@@ -10,7 +10,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/messaging"
@@ -51,15 +50,14 @@ func (l *Node) isColdStart() bool {
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.
 func (l *machine) lacksQuorum() bool {
 	stops := slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
-	return !l.Quorum.Quorate && stops || l.isFrozenForWatchdog()
+	return !l.Quorum.Quorate && stops || l.isFrozen()
 }
 
-// isFrozenForWatchdog reports whether no-quorum-policy=freeze is in effect while the other
-// nodes rely on watchdog fencing. An idle node feeds its watchdog even without quorum. If
-// it took over a resource now, the resource would still be running when the other nodes
-// finish waiting for the watchdog.
-func (l *machine) isFrozenForWatchdog() bool {
-	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && fencing.WatchdogWait(l.Options) > 0
+// isFrozen reports whether no-quorum-policy=freeze is in effect while the other partition relies on
+// fencing. That partition recovers a resource once it has fenced the node on which it last saw the
+// resource. It may consider this node down or fenced already, so it would not learn of a start here.
+func (l *machine) isFrozen() bool {
+	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
 
 // hasStrays reports whether any stray resource still needs a probe. A stray is a resource

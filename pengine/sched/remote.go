@@ -45,18 +45,18 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// freezeRemoteNodes keeps a partition without quorum from moving resources to remote and guest nodes under
-// no-quorum-policy=freeze. The controller refuses such a start, because the other partition would not
-// learn of it, so the move would only stop the resource.
-func (s *scheduler) freezeRemoteNodes() {
+// freezePlacement keeps a partition without quorum from moving resources under no-quorum-policy=freeze.
+// The controller refuses the start, because the other partition would not learn of it, so the move would
+// only stop the resource. If fencing is disabled, that applies only to remote and guest nodes.
+func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return
 	}
-	why := s.cause(CauseHistory, "no-quorum-policy=freeze allows no move to a remote node", nil)
+	why := s.cause(CauseHistory, "no-quorum-policy=freeze allows no move to this node", nil)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			for _, a := range r.allowed.list() {
-				if a.node.Remote && len(r.ActiveOn) > 0 && !r.activeOn(a.node) {
+				if (a.node.Remote || s.c.Options.FencingEnabled) && len(r.ActiveOn) > 0 && !r.activeOn(a.node) {
 					a.set(-infinity, why)
 				}
 			}

@@ -77,7 +77,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.applyHealth,
 		s.unpackConstraints,
 		s.applyNodeCriteria,
-		s.freezeRemoteNodes,
+		s.freezePlacement,
 		s.internalConstraints,
 		s.checkHistory,
 		s.assignResources,
