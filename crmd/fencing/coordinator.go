@@ -292,7 +292,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
 	if r.Action == "on" {
 		// A fencing may be requested before the group has delivered this order.
-		c.log.noteSwitchOn(m.now, switchOn{r.ID, r.Device.ID, r.Target, o.deadline})
+		c.log.noteSwitchOn(m.now, switchOn{r.ID, r.Device.ID, r.Target, o.deadline - m.now, o.deadline})
 	}
 	m.out.Runs = append(m.out.Runs, r)
 }

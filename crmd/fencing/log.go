@@ -124,9 +124,10 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
 	}
-	overdue := now + a.Delay + a.Timeout + answerGrace
+	lasts := a.Delay + a.Timeout + answerGrace
+	overdue := now + lasts
 	if a.Action == "on" {
-		l.noteSwitchOn(now, switchOn{a.ID, a.Device, a.Target, overdue})
+		l.noteSwitchOn(now, switchOn{a.ID, a.Device, a.Target, lasts, overdue})
 	}
 	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: overdue})
 	if over := len(l.attempts) - maxAttempts; over > 0 {

@@ -20,6 +20,7 @@ const recheckInterval = time.Second
 // node, because neither ends the agent.
 type switchOn struct {
 	id, device, target string
+	lasts              time.Duration // how long the run may take after its node has read the order
 	overdue            time.Duration // the agent has been killed by this time
 }
 
@@ -27,6 +28,16 @@ type switchOn struct {
 func (l *Log) noteSwitchOn(now time.Duration, s switchOn) {
 	l.switchOns = slices.DeleteFunc(l.switchOns, func(o switchOn) bool { return o.id == s.id || o.overdue <= now })
 	l.switchOns = append(l.switchOns, s)
+}
+
+// Acknowledged records that a controller has acknowledged the order for a run. The run's node asks for that
+// when it reads the order and begins to count the timeout, which may be long after this node read it.
+func (l *Log) Acknowledged(now time.Duration, id string) {
+	for i := range l.switchOns {
+		if s := &l.switchOns[i]; s.id == id {
+			s.overdue = now + s.lasts
+		}
+	}
 }
 
 // endSwitchOn records that the agent of a run has ended.

@@ -83,7 +83,7 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.unfences() {
-				run.Timeout -= l.Now.Mono - d.due // The other nodes count the timeout from the order.
+				run.Timeout -= l.Now.Mono - d.due // The other nodes may count the timeout from their answers.
 			} else if d.action.Device.Unfences {
 				l.cutOffTargets[run.ID] = run.Target
 			}

@@ -25,8 +25,10 @@ func (l *Node) askWitnesses(run *wire.FenceRun) (witnesses []messaging.MemberID)
 	return witnesses
 }
 
-// OnAnswer notes that a controller has answered, and so has received the order with the same ID.
+// OnAnswer notes that a controller has answered, and so has received the order with the same ID. Every
+// controller receives the answers, including its own, and counts the agent's timeout from the last one.
 func (l *Node) OnAnswer(from messaging.MemberID, a *wire.Answer) {
+	l.Fences.Acknowledged(l.Now.Mono, a.ID)
 	for i := range l.delayed {
 		if d := &l.delayed[i]; d.action.Run.ID == a.ID {
 			d.witnesses = slices.DeleteFunc(d.witnesses, func(m messaging.MemberID) bool { return m == from })

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The simulation fails these tests if a resource runs on two nodes.
+
+// A controller stalls before it reads the order to unfence its node. Its agent acts just within its timeout,
+// after the node has been isolated.
+func TestUnfencingOrderThatIsReadLateDoesNotUndoAFencing(t *testing.T) {
+	for name, stall := range map[string]time.Duration{"control": 0, "stall": 9 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 3, "freeze")
+			n := c.nodes[(c.dc().i+1)%3]
+			c.prefer(n)
+			c.fenceRuns, c.deadDevice = nil, "fence"
+			n.delayRingInput(stall)
+			c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+			c.waitFor("the agent", 20*time.Second, func() bool { return c.unfencings(n) > 0 })
+			c.after(c.fenceRuns[0].Run.Timeout-time.Second, func() { c.setDiskCutOff(n.name, false) })
+			c.deadDevice = ""
+			c.split(map[int]int{n.i: 1})
+			c.runFor(3 * time.Minute)
+			if on := c.runningOn("r0"); on == "" || on == n.name {
+				c.fatalf("r0 runs on %q", on)
+			}
+		})
+	}
+}
