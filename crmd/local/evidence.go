@@ -115,6 +115,18 @@ func (l *Node) isReliedOn(m method) bool {
 	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid))
 }
 
+// timeoutOf returns the timeout that a node's watchdog is assumed to have.
+func (l *Node) timeoutOf(uuid string) time.Duration {
+	return max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(l.NodeState(uuid)))
+}
+
+// waitWith returns how long a node with the given lease waits for the watchdog of a target. While
+// the timeouts are being changed, the target's timeouts may differ.
+func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
+	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // other values mean no extra wait
+	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))
+}
+
 // resetTime returns how long to wait for the reset of a node with the given watchdog timeout and lease.
 func resetTime(timeout, lease time.Duration) time.Duration {
 	return max(2*timeout, lease+feedDelay+timeout)

@@ -30,16 +30,42 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
+	// These fields hold the result of recordedLease at the times sentAt, echoedAt and from. The
+	// echoes that follow show that the other members have received the same record.
+	sentLimit, echoedLimit, limit time.Duration
 }
 
 // leaseLength returns how long an echo is trusted. When the ring loses a node, it delivers
 // no messages until it has formed again. The lease of a healthy node has to outlast that
 // pause.
-func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedInterval }
+func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + minLease }
+
+// minLease is the part of every lease that does not depend on the ring's timeouts.
+const minLease = 2 * feedInterval
 
 // hasValidLease reports whether this node's lease is valid. A valid lease means that
 // the other nodes have recently received this node's messages.
-func (l *Node) hasValidLease() bool { return l.hasLeaseYoungerThan(leaseLength(l.Timeouts)) }
+func (l *Node) hasValidLease() bool {
+	return l.hasLeaseYoungerThan(min(leaseLength(l.Timeouts), l.lease.limit))
+}
+
+// recordedLease returns the longest lease that the other nodes wait for according to the CIB, whatever
+// their own ring timeouts are. It is shorter than leaseLength until longer timeouts have been recorded.
+func (l *Node) recordedLease() time.Duration {
+	if l.Root == nil || !l.isReliedOn(byWatchdog) {
+		return leaseLength(l.Timeouts)
+	}
+	return l.waitWith(l.uuid, minLease) - feedDelay - l.timeoutOf(l.uuid)
+}
+
+// confirmRingLasted reports whether echoes prove that the ring was intact until the given time. The
+// quorum view alone does not, because it lags. It requests an echo if the proof is due.
+func (l *Node) confirmRingLasted(until time.Duration) bool {
+	if l.lease.from < until && l.Now.Mono >= until {
+		l.requestEcho()
+	}
+	return l.lease.from >= until && l.Ring.Seq <= l.Quorum.Ring.Seq
+}
 
 // hasLeaseYoungerThan reports whether the lease is valid and younger than age.
 func (l *Node) hasLeaseYoungerThan(age time.Duration) bool {
@@ -55,7 +81,7 @@ func (l *Node) requestEcho() {
 	}
 	e.seq++
 	e.waiting = true
-	e.sentAt = l.Now.Mono
+	e.sentAt, e.sentLimit = l.Now.Mono, l.recordedLease()
 	l.Send(&wire.Message{Ask: &wire.Ask{ID: strconv.Itoa(e.seq)}})
 }
 
@@ -68,13 +94,13 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	}
 	wasHeard, first := l.hasValidLease(), !e.echoed
 	if e.echoed && l.Quorum.Quorate {
-		e.from = e.echoedAt
+		e.from, e.limit = e.echoedAt, e.echoedLimit
 		e.until = e.from + leaseLength(l.Timeouts)
 	}
 	stale := l.Now.Mono-e.sentAt > feedInterval
 	e.waiting = false
 	e.echoed = true
-	e.echoedAt = e.sentAt
+	e.echoedAt, e.echoedLimit = e.sentAt, e.sentLimit
 	if first || stale {
 		l.requestEcho() // The lease is missing or old, so do not wait for the next tick.
 	}

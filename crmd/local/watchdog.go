@@ -19,7 +19,7 @@ import (
 // A node that holds resources feeds its watchdog only while it has quorum and a valid
 // lease (see lease.go). Another node can therefore fence it simply by waiting. The wait is
 // the length of the lease plus the watchdog's timeout. If the waiting node has quorum
-// without the target for that whole time, nothing can still be running on the target.
+// in one ring without the target for that whole time, nothing can still be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
@@ -45,6 +45,7 @@ type watchdog struct {
 	// that timed out. An entry is kept while its target stays away. The next fencing attempt
 	// continues the wait, because a target may need more time than one attempt allows.
 	timedOutWaits map[string]time.Duration
+	lastView      messaging.QuorumView // the quorum view that the waits last saw
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
@@ -52,7 +53,7 @@ type watchdogWait struct {
 	run   wire.FenceRun
 	told  messaging.MemberID // the target's controller at the time of the order; a new one would feed the watchdog
 	lasts time.Duration
-	away  time.Duration // since when this node has had quorum without the target, or 0
+	away  time.Duration // since when the current ring has had quorum without the target, or 0
 	until time.Duration
 }
 
@@ -174,6 +175,8 @@ func (l *Node) ArmWatchdog() {
 func (l *Node) OnEcho(a *wire.Ask) {
 	if l.renewLease(a) {
 		l.watchdogTick()
+	} else if len(l.watchdog.waits) > 0 {
+		l.AwaitWatchdogs()
 	}
 }
 
@@ -246,15 +249,6 @@ func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 	return ""
 }
 
-// waitFor returns how long to wait for the watchdog of a node. While the timeouts are being
-// changed, that node's timeouts may differ from this node's.
-func (l *Node) waitFor(uuid string) time.Duration {
-	state := l.NodeState(uuid)
-	timeout := max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(state))
-	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, uuid)) // other values mean no extra wait
-	return max(recorded, resetTime(timeout, max(leaseLength(l.Timeouts), fencing.Lease(state))))
-}
-
 // fenceByWatchdog handles an order to fence a node by its watchdog. The target stops feeding
 // its watchdog, and the node that runs the fence device starts to wait.
 func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
@@ -268,7 +262,7 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		lasts := l.waitFor(n.UUID())
+		lasts := l.waitWith(n.UUID(), leaseLength(l.Timeouts))
 		l.Log(step.Warn, "waiting for the watchdog of a node to reset it", "target", f.Target, "wait", lasts)
 		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{
 			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.timedOutWaits[f.Target], until: l.Now.Mono + f.Timeout,
@@ -278,10 +272,29 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
+// restartWaitsInNewRing discards the time already waited if the ring has changed. Between two rings,
+// a member may have formed a quorum with the target, even if both rings have the same members.
+// Only consecutive sequence numbers rule that out, because a member's ring numbers always increase.
+func (l *Node) restartWaitsInNewRing() {
+	w := &l.watchdog
+	last := w.lastView
+	w.lastView = l.Quorum
+	if (l.Quorum.Ring == last.Ring || l.Quorum.Ring.Seq == last.Ring.Seq+1) && slices.Equal(l.Quorum.Nodes, last.Nodes) {
+		return
+	}
+	clear(w.timedOutWaits)
+	for i := range w.waits {
+		if w.waits[i].away > 0 {
+			w.waits[i].away = l.Now.Mono
+		}
+	}
+}
+
 // AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring,
 // because a node that returns even briefly feeds its watchdog again.
 func (l *Node) AwaitWatchdogs() {
 	l.notePartitionRisk()
+	l.restartWaitsInNewRing()
 	maps.DeleteFunc(l.watchdog.timedOutWaits, func(target string, _ time.Duration) bool { return !l.isQuorateWithout(target) })
 	var left []watchdogWait
 	for _, w := range l.watchdog.waits {
@@ -291,11 +304,11 @@ func (l *Node) AwaitWatchdogs() {
 			w.away = l.Now.Mono
 		}
 		if n != nil {
-			w.lasts = max(w.lasts, l.waitFor(n.UUID()))
+			w.lasts = max(w.lasts, l.waitWith(n.UUID(), leaseLength(l.Timeouts)))
 		}
 		ran := &wire.FenceRan{ID: w.run.ID, Op: w.run.Op}
 		switch {
-		case away && l.Now.Mono >= w.away+w.lasts && !l.Stale:
+		case away && l.confirmRingLasted(w.away+w.lasts) && !l.Stale:
 			// The evidence is checked again, because the target may have disarmed its watchdog
 			// after the order, or this node's CIB may have been out of date.
 			if ran.Why = l.whyNoWatchdogFencing(&w.run); ran.Why != "" {
