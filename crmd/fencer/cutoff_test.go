@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// An agent reboots by switching off and on again, which would give a running node its disks back.
+// An unfencing device must run "off" instead of "reboot". A reboot ends with "on", so a node that
+// is still running would regain access to its disks.
 func TestRebootOnlyCutsOffWithAnUnfencingDevice(t *testing.T) {
 	for name, c := range map[string]struct {
 		provides, automatic bool

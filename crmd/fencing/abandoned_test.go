@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// An abandoned operation counts as a success only if its device forms a whole level, and
-// the target is known not to have rebooted before the device reset it.
+// A new DC accepts the success of an abandoned fencing operation under two conditions. The device
+// must form a whole fencing level. The DC must also know that the target did not reboot before the
+// device reset it.
 func TestNewDCAcceptsOnlyConclusiveAbandonedFencing(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {

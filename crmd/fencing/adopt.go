@@ -14,17 +14,16 @@ import (
 // has time to ask again.
 const inheritedOpTimeout = 5 * time.Second
 
-// A inheritedOp is a fencing operation inherited from a former DC. No device is running for
-// it.
+// An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
 type inheritedOp struct {
 	req   Request
 	until time.Duration
 }
 
-// Adopt takes over the unfinished operations of a former DC. An operation whose devices have been started
-// continues where it was: steps that succeeded are not repeated, and a running device is waited for. Any other
-// operation is closed unless its sender repeats the request. The argument timeout is the default timeout of a
-// device's action.
+// Adopt takes over the unfinished fencing operations of a former DC. If a device has already been
+// started, the operation continues: the coordinator skips the successful steps and waits for the
+// running device. Any other operation is closed unless the requester asks again. The timeout
+// argument is the default timeout of a device's action.
 func (c *Coordinator) Adopt(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
@@ -36,8 +35,8 @@ func (c *Coordinator) Adopt(
 			Timeout: timeout, BootID: e.BootID,
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// The former DC may have had a second reason for the request. In that case the
-			// next scheduler run requests fencing again.
+			// Assume that the target's absence was the only reason for the request. If the former
+			// DC had a second reason, the next scheduler run requests fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			o.joined = append(o.joined, req)
 			continue
@@ -56,13 +55,12 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned waits for a fence device that is still running for an abandoned
-// operation. If the device succeeds, the target does not have to be fenced a second time.
-// An operation is abandoned when two partitions merge and its DC loses that role to the DC
-// of the other partition.
+// awaitAbandoned waits for a fence device that is still running for an abandoned operation. If the
+// device succeeds, the target does not have to be fenced a second time. Operations are abandoned
+// when two partitions merge: one DC steps down and leaves its operations unfinished.
 //
-// A success that arrived before this DC took over is accepted too, unless the target may
-// have been alive after that success.
+// The device may have succeeded before this DC took over. That result is accepted too, unless the
+// target may have been alive since then.
 //
 // The device must form a whole fencing level, and the target's boot ID must be known. The
 // device must also power off or reset the target. Cutting the target off from storage is
@@ -93,7 +91,8 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	}
 }
 
-// resume replays the known runs and answers of an operation, and continues it if no device is running.
+// resume rebuilds an operation's progress from the logged device runs and their results. If no
+// device is still running, resume advances the operation.
 func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].began
 	for _, t := range tries {

@@ -51,7 +51,8 @@ func (r Request) isForOutage() bool {
 // A Runner is a node that may run fence devices. Lists of runners are in order of preference.
 type Runner struct {
 	Name string
-	// Born is when the node was last seen to have rebooted, or 0. It is used only if [Coordinator.Observe] is nil.
+	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
+	// [Coordinator.Observe] is nil.
 	Born time.Duration
 }
 
@@ -63,7 +64,8 @@ type Run struct {
 	Target, Action        string
 	Timeout               time.Duration
 	DelayBase, DelayLimit time.Duration
-	// BootID and IfAbsent are the conditions that must still hold when the device acts; see [Request].
+	// BootID and IfAbsent restrict when the device may act: only against this boot of the target,
+	// and only while the target is absent. See [Request].
 	BootID   string
 	IfAbsent bool
 	// IfUnusable is set if the device must not act once the target has recovered from a daemon outage.
@@ -370,8 +372,7 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// finish ends an operation. The last argument is the reason for the failure, or "" on
-// success.
+// finish ends a fencing operation. The why argument describes the failure, and is "" on success.
 func (c *Coordinator) finish(m callContext, o *op, why string) {
 	delete(c.ops, o.req.ID)
 	if why != "" {

@@ -18,8 +18,8 @@
 // A target is never switched on and off at the same time: an "on" is refused during a fencing, and a fencing waits
 // for any agent that could still undo it.
 //
-// An operation succeeds only if a device or an administrator confirms it. Each operation applies
-// to one boot of its target. It is withdrawn if the target reboots, or if it was requested only
-// because of an absence or a daemon outage that has ended. The history, which users can clear,
-// is only for display.
+// An operation succeeds only if a device or an administrator confirms it. Each operation applies to
+// one boot of its target, so it is withdrawn if the target reboots. An operation is also withdrawn
+// if its only reason has ended: the absent target has returned, or the target's daemons work again.
+// The fencing history is only for display, and users can clear it.
 package fencing

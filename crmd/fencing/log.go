@@ -145,8 +145,8 @@ func (l *Log) Ended(a Answer) {
 	}
 }
 
-// Outdate marks the device answers received so far as out of date, because the target may
-// be alive again. An empty target means all nodes.
+// Outdate marks all device results received so far for a target as out of date. Call it when the
+// target may be alive again. An empty target means all nodes.
 func (l *Log) Outdate(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
@@ -155,8 +155,9 @@ func (l *Log) Outdate(target string) {
 	}
 }
 
-// OrderedAt returns when a device was first ordered to take down the target of the given
-// unfinished operation. The boolean result is false if this node has seen no such order.
+// OrderedAt returns the time of the first order to run a device for an unfinished fencing
+// operation. The boolean result is false if this node has seen no such order, or if the order was
+// for unfencing.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	tries := l.attemptsOf(op)
 	if len(tries) == 0 || tries[0].Action == "on" {
@@ -293,8 +294,8 @@ func (l *Log) pendingOps() []Event {
 	return list
 }
 
-// abandonedOps lists the operations that [Log.Merge] has closed and whose result is unknown, the
-// oldest first.
+// abandonedOps lists the operations that [Log.Merge] closed without knowing their result, oldest
+// first.
 func (l *Log) abandonedOps() []Event {
 	return slices.DeleteFunc(slices.Clone(l.history), func(e Event) bool { return !l.assumed[e.ID] })
 }

@@ -37,13 +37,13 @@ type op struct {
 	number      int // orders the operations by age
 	began       time.Duration
 	bootIDSetAt time.Duration // when req.BootID was last set
-	// runCondition is the condition under which the current device run was ordered.
+	// runCondition says how long the order for the current device run stays valid.
 	runCondition condition
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// superseded is set on an unfencing operation that overlaps with a fencing of the same
-	// target. The remaining steps would undo that fencing.
+	// superseded is set if this unfencing operation overlaps with a fencing of the same target. The
+	// remaining unfencing steps must not run, because they would undo the fencing.
 	superseded bool
 	req        Request
 	joined     []Request // later requests that share the result
@@ -173,7 +173,8 @@ func (o *op) recordAnswer(a Answer) {
 	case TimedOut:
 		o.postponeLevel()
 	case NotItsTarget:
-		// An unfencing device that does not know this node is not needed for it.
+		// Skip an unfencing device that does not know the target, because the target does not need
+		// that device.
 		if st.device.Unfences && st.action == "on" {
 			l.advance()
 		} else {
@@ -221,9 +222,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to a step that a former DC is known to have tried. It never
-// skips a required step, because levels can share devices and the steps tried earlier may
-// belong to a level that failed.
+// seekStep advances the operation to a step that a former DC tried. Levels can share devices, so
+// the earlier device runs may belong to another level that failed. For that reason, seekStep never
+// skips a required step.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -239,9 +240,9 @@ func (o *op) seekStep(device, action string) {
 			return
 		}
 	}
-	// No level has this step: the configuration has changed, or this node missed earlier device
-	// runs. Make up a level for it. The step is known to be the whole level only if its action
-	// is "reboot".
+	// No level has this step, because the configuration has changed or this node missed earlier
+	// device runs. Create a level with just this step. The real level may have had more steps,
+	// unless the action is "reboot".
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)

@@ -54,7 +54,8 @@ func (r Readiness) Text(now time.Time) string {
 	return fmt.Sprintf("last proven able to fence %s: %.0f s ago, by %s", r.Node, max(now.Sub(r.Proven).Seconds(), 0), r.By)
 }
 
-// Checked reports whether any node has checked a device or its watchdog.
+// Checked reports whether the cluster status has the result of any fence device check or watchdog
+// check.
 func Checked(c *status.Cluster) bool {
 	for _, n := range c.Nodes {
 		for name := range n.Attrs {
@@ -120,8 +121,8 @@ func levelReadiness(c *status.Cluster, level []Device, target *status.Node) (wor
 	return worst
 }
 
-// deviceReadiness returns the readiness of a device, which is the best result among the nodes
-// that may run it.
+// deviceReadiness returns whether a device could fence the target now. Several nodes may have
+// checked the device, and the best of their results counts.
 func deviceReadiness(c *status.Cluster, d Device, target *status.Node) Readiness {
 	if can, _ := d.Targets(target.Name); !can {
 		return Readiness{Fault: "it is not among the hosts of " + d.ID}

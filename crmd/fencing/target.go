@@ -29,7 +29,7 @@ type Target struct {
 	Quorate bool
 }
 
-// wasUpAt reports whether the node's latest boot is known to have begun before the given time.
+// wasUpAt reports whether the node is known not to have rebooted since the specified time.
 func (t Target) wasUpAt(at time.Duration) bool { return t.HasUpSince && t.UpSince < at }
 
 // Withdrawn reports whether the operation ended because the reason for it no longer held.
@@ -47,9 +47,9 @@ func (c *Coordinator) target(m callContext, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the operation stays in effect after the target reboots. That
-// is true of unfencing, and of a level that only cuts off storage access. A level that
-// includes a power switch applies to only one boot of the target.
+// spansBoots reports whether the operation stays in effect after the target reboots. Unfencing
+// stays in effect, and so does fencing that only cuts off storage access. Fencing that uses a power
+// switch applies to only one boot of the target.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -57,7 +57,8 @@ func (o *op) spansBoots() bool {
 	return len(o.levels) > 0 && !slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return !s.device.Unfences })
 }
 
-// bootID returns the boot of the target to which an operation's result applies.
+// bootID returns the target's boot ID for the operation's result. It returns "" if the result stays
+// valid across reboots.
 func (c *Coordinator) bootID(m callContext, o *op) string {
 	if o.spansBoots() {
 		return ""
@@ -68,9 +69,9 @@ func (c *Coordinator) bootID(m callContext, o *op) string {
 	return o.req.BootID
 }
 
-// A condition says how long an order to run a fence device stays valid. The values are sorted
-// from the longest-lasting to the shortest. For example, whileAbsent ends no later than
-// whileUnusable, because a node must rejoin before its daemons count as recovered.
+// A condition says how long an order to run a fence device stays valid. A smaller value lasts
+// longer. For example, whileUnusable lasts at least as long as whileAbsent, because a node must
+// rejoin before its daemons count as recovered.
 type condition int
 
 const (
@@ -89,8 +90,7 @@ func conditionOf(ifAbsent, ifUnusable bool) condition {
 	return always
 }
 
-// longestCondition returns the longest-lasting [longestCondition] among the operation's
-// requests.
+// longestCondition returns the longest-lasting [condition] among the operation's requests.
 func (o *op) longestCondition() condition {
 	least := conditionOf(o.req.IfAbsent, o.req.isForOutage())
 	for _, r := range o.joined {
@@ -172,12 +172,13 @@ func (c *Coordinator) withdraw(m callContext, o *op, why string) {
 	c.finish(m, o, why)
 }
 
-// setConditions adds the conditions that the node running the device has to check.
+// setConditions fills in the conditions of the order r, such as "only if the target is still
+// absent". The node that runs the device checks them.
 func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	first := o.levels[0].at == 0
 	if first && c.hasRebooted(m, o) {
-		// The target has rebooted, so the request must be a client's request to power it off.
-		// Such a request also applies to the new boot.
+		// The target has rebooted. Only a client's power-off request is still valid after a reboot,
+		// and it now applies to the new boot.
 		o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
 	}
 	o.runCondition = always

@@ -30,8 +30,9 @@ func (l *Log) noteSwitchOn(now time.Duration, s switchOn) {
 	l.switchOns = append(l.switchOns, s)
 }
 
-// Acknowledged records that a controller has acknowledged the order for a run. The run's node asks for that
-// when it reads the order and begins to count the timeout, which may be long after this node read it.
+// Acknowledged restarts the timeout of an "on" action when a controller acknowledges the order for
+// it. The executing node requests the acknowledgments when it reads the order, and starts its own
+// timeout no earlier. That node may read the order long after this node did.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.switchOns {
 		if s := &l.switchOns[i]; s.id == id {
@@ -45,8 +46,9 @@ func (l *Log) endSwitchOn(id string) {
 	l.switchOns = slices.DeleteFunc(l.switchOns, func(s switchOn) bool { return s.id == id })
 }
 
-// mayBeUndone reports whether a running agent could undo a step. Several unfencing devices may
-// control the same disk, so such a device waits for the agents of all devices.
+// mayBeUndone reports whether an "on" action that is still running could undo the fencing step st.
+// Normally only an "on" of the same device counts. If st uses an unfencing device, an "on" of any
+// device counts, because several devices may control the same disk.
 func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	return st.action != "on" && slices.ContainsFunc(l.switchOns, func(s switchOn) bool {
 		return now < s.overdue && strings.EqualFold(s.target, target) && (st.device.Unfences || s.device == st.device.ID)
@@ -85,8 +87,8 @@ func Postpone(req Request, why string, wall time.Time) Output {
 // NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
 // itself requested the unfencing.
 //
-// A DC of an older release starts the device before it announces the operation. The
-// requester is then unknown, so the action needs quorum on every unfencing device.
+// A DC of an older release starts the device before announcing the operation, so the requester is
+// unknown. In that case, "on" needs quorum if the device is an unfencing device.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.pendingOps() {
 		if e.ID == op {

@@ -57,9 +57,9 @@ func (l *Node) GroupJoined() {
 	}
 }
 
-// QuorumLost begins to stop this node's resources if the rest of the cluster will start
-// them without fencing this node first. The DC of this partition plans the same stops, but
-// waiting for its plan would delay recovery on the other nodes.
+// QuorumLost begins to stop this node's resources if fencing is disabled, because the other
+// partition will start them. The DC of this partition plans the same stops, but waiting for its
+// plan would delay recovery on the other nodes.
 func (l *Node) QuorumLost() {
 	if l.Root == nil || l.leaving || l.alone || l.Options.Bool("stonith-enabled") || l.Options.Bool("maintenance-mode") ||
 		l.Options.Text("no-quorum-policy") != "stop" || !l.anyActive() {
@@ -92,8 +92,9 @@ func (l *Node) shutDownAlone() {
 	l.stopAll()
 }
 
-// A dcWait measures how long a node has been without a DC. An election or a join must not make
-// the node stop its resources alone, because it cannot keep orders that involve other nodes.
+// A dcWait measures how long a node has been without a DC. The node waits out an election or a join
+// before it stops its resources alone. The reason is that a node alone cannot honor ordering
+// constraints that involve other nodes.
 type dcWait struct {
 	hadDC bool          // the node had a DC after the previous event
 	until time.Duration // when the wait since the last loss of a DC ends
@@ -101,7 +102,8 @@ type dcWait struct {
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }
 
-// trackDC must be called after each event.
+// trackDC starts the wait for a new DC when the node loses its DC. It must be called after each
+// event.
 func (l *Node) trackDC() {
 	if l.dcWait.hadDC && !l.hasDC() {
 		l.dcWait.until = l.Now.Mono + dcWaitTimeout

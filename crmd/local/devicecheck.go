@@ -21,9 +21,9 @@ import (
 
 const (
 	timerProve = "prove"
-	// minCheckDelay is the minimum delay of a check after a join or a change of the devices.
-	// Each node adds an offset of up to the same length, because many devices accept only one
-	// session at a time.
+	// minCheckDelay is the minimum time from a join or a device change to the next device check.
+	// Many devices accept only one session at a time, so each node adds its own offset of up to
+	// minCheckDelay.
 	minCheckDelay = time.Minute
 	maxWhy        = 200
 )

@@ -38,8 +38,8 @@ func (l *Node) Shutdown(t step.Token) {
 	}
 }
 
-// beginShutdown begins to stop this node's resources for a shutdown. The argument is true for the
-// first shutdown request.
+// beginShutdown begins to stop this node's resources for a shutdown. The boolean argument is false
+// if the shutdown has been requested before.
 func (l *Node) beginShutdown(first bool) {
 	if first {
 		l.startShutdownTimer()

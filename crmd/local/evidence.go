@@ -40,7 +40,8 @@ func isSet(record string) bool {
 	return err == nil || record == recordSet
 }
 
-// findRecord returns a node's entry in the nodes section, and the nvpair of its record. Either may be nil.
+// findRecord looks up a node's self-fencing record in the CIB's nodes section. It returns the node
+// element, the attribute set and the nvpair. A missing element is nil.
 func (l *Node) findRecord(m method, uuid string) (node, set, pair *etree.Element) {
 	node = document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", uuid)
 	for set := range document.Children(node, "instance_attributes") {
@@ -51,13 +52,14 @@ func (l *Node) findRecord(m method, uuid string) (node, set, pair *etree.Element
 	return node, nil, nil
 }
 
-// storedRecord returns the value of a node's record, or "" if it has none.
+// storedRecord returns the value of a node's self-fencing record, or "" if the node has none.
 func (l *Node) storedRecord(m method, uuid string) string {
 	_, _, pair := l.findRecord(m, uuid)
 	return document.Get(pair, "value")
 }
 
-// recordUpdate returns the XML that changes a record, or nil if the CIB does not list the node yet.
+// recordUpdate returns the XML that changes a self-fencing record. It returns nil if the CIB does
+// not list the node yet.
 func (l *Node) recordUpdate(key recordKey, value string) []byte {
 	node, set, pair := l.findRecord(key.method, key.uuid)
 	if node == nil {
@@ -70,8 +72,8 @@ func (l *Node) recordUpdate(key recordKey, value string) []byte {
 	return document.Compact(update)
 }
 
-// reportedRecord translates a node's node_state into the value of a record. It returns
-// recordUnchanged if the node_state says nothing about the method.
+// reportedRecord derives the value of a node's self-fencing record from its node_state element. It
+// returns recordUnchanged if the element says nothing about the self-fencing method m.
 func (l *Node) reportedRecord(m method, uuid string) string {
 	state := l.NodeState(uuid)
 	watcher := document.Get(state, fencing.MailboxWatcher)
@@ -86,14 +88,15 @@ func (l *Node) reportedRecord(m method, uuid string) string {
 	return recordUnchanged
 }
 
-// evidence returns a node's record. The node_state stands in for a record that has not been written yet.
+// evidence returns the value of a node's self-fencing record. If the record has not been written
+// yet, the value is derived from the node_state element.
 func (l *Node) evidence(m method, uuid string) string {
 	return cmp.Or(l.storedRecord(m, uuid), l.reportedRecord(m, uuid))
 }
 
-// checkSelfFencing returns an error unless there is evidence that a node fences itself by the given
-// method. A node_state that says otherwise overrides the record, which an administrator may have
-// restored from a backup.
+// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m.
+// The node_state element can refute the self-fencing record, because an administrator may have
+// restored an old record from a backup.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	evidence := l.evidence(m, n.UUID())
 	denied := evidence == recordRetracted || l.reportedRecord(m, n.UUID()) == recordRetracted
@@ -110,7 +113,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("%s has never reported that it watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// isReliedOn reports whether other nodes may consider this node fenced by the given method.
+// isReliedOn reports whether other nodes may rely on this node to fence itself by method m.
 func (l *Node) isReliedOn(m method) bool {
 	return l.records.reliedOn[m] || isSet(l.evidence(m, l.uuid))
 }
@@ -120,8 +123,9 @@ func (l *Node) timeoutOf(uuid string) time.Duration {
 	return max(fencing.WatchdogWait(l.Options)/2, fencing.Armed(l.NodeState(uuid)))
 }
 
-// waitWith returns how long a node with the given lease waits for the watchdog of a target. While
-// the timeouts are being changed, the target's timeouts may differ.
+// waitWith returns how long a node must wait for the target's watchdog to reset the target. The
+// ownLease argument is the lease length of the waiting node. The target's lease length may differ
+// while the timeouts are being changed, so the longer lease counts.
 func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
 	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // other values mean no extra wait
 	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A exemption says why a resource keeps running while its node stops the other resources without a
+// An exemption is the reason why a resource keeps running when its node stops resources without a
 // DC.
 type exemption int
 

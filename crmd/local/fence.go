@@ -51,8 +51,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 
 const timerFenceDelay = "fence delay"
 
-// A delayedRun is an order to run a fence device that waits for its delay or its witnesses. The DC
-// limits the number of such orders.
+// A delayedRun is an order to run a fence device that cannot start yet. It waits for a fencing
+// delay to pass, or for the other controllers to acknowledge an unfencing. The DC limits the number
+// of such orders.
 type delayedRun struct {
 	action    step.RunFence
 	due       time.Duration
@@ -97,13 +98,14 @@ func (l *Node) runDelayed() {
 	}
 }
 
-// whyObsolete returns why a device must not be run any more, or "".
+// whyObsolete returns the reason to withdraw an order to run a fence device, or "" if the order is
+// still valid.
 func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	n := l.Peers.ByName(run.Target)
 	switch {
 	case l.Fences.HasResult(run.Op):
-		// The DC lost this node during the delay. No DC would accept the device's answer, so the
-		// target would be fenced a second time.
+		// During the fencing delay, the DC lost contact with this node and ended the operation. No
+		// DC would accept the device's result now, so the target would be fenced twice.
 		return "the operation has ended"
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
@@ -118,9 +120,9 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return ""
 }
 
-// An deferredRun is an unfencing order that needs a newer configuration than this node has
-// received. With the old parameters, the device could grant access to the wrong disk, and
-// the node would still count as unfenced.
+// A deferredRun is an unfencing order that waits for this node to receive a newer configuration.
+// With the old parameters, the device could grant access to the wrong disk, and the target would
+// still count as unfenced.
 type deferredRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
@@ -129,8 +131,8 @@ type deferredRun struct {
 
 const maxDeferredRuns = 256
 
-// deferUntilConfigured queues a fence device run if this node's CIB is too old for it, and reports
-// whether the run must wait. If the run never starts, the DC times it out.
+// deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has. It
+// reports whether the order must wait. If the device never starts, the DC times the order out.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self ||
 		cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
@@ -194,10 +196,9 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the stack was restarted under running services, which are not probed yet"
 
-// OnCutOff handles the news that this node was cut off from its disks while it was away.
-// It resets the machine if resources from before the fencing are still running. Otherwise
-// those resources could write to the disks again, because the node is unfenced before it
-// is probed.
+// OnCutOff is called when this node learns that it was cut off from its disks during an absence. It
+// resets the machine if resources from before the fencing are still running. Without the reset,
+// those resources could write to the disks again, because unfencing comes before probing.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() {
 		l.resetAfterFencing(straysWhy)

@@ -44,8 +44,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
 			op.Params[certificate.RivalsParam] = certificate.Rivals(l.otherJoinedNodes())
 		}
-		// The executor checks the certificate again. Refusing the action here leaves no
-		// record, so the resource does not count as failed.
+		// The executor checks the action's certificate too. This earlier check writes no operation
+		// record, so a bad certificate does not count as a resource failure.
 		if err := certificate.Check(op); err != nil {
 			l.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
 			l.ack(m.Key, err.Error(), cib.Version{})
@@ -242,9 +242,9 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// resourcesWithHistory returns a map with one entry for each resource that has a history on
-// this machine. The value is true if that history contains a failure. The method also
-// reads the CIB, because only the DC records operations that were not answered in time.
+// resourcesWithHistory maps each resource with a history on this machine to whether that history
+// contains a failure. Only the DC records operations that were not answered in time, so the method
+// reads the CIB as well as the local history.
 func (l *machine) resourcesWithHistory() map[string]bool {
 	list := map[string]bool{}
 	for _, r := range l.history.Resources() {

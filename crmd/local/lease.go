@@ -21,7 +21,8 @@ import (
 // request after the first echo. The second echo proves that the token has visited every
 // member in between. The lease begins at the time when the first request was sent.
 
-// A lease records the echoes of this node's requests.
+// A lease is the period in which this node may feed its watchdog. Echo requests renew the lease
+// when they return through the ring.
 type lease struct {
 	seq      int           // numbers the requests
 	waiting  bool          // the latest request has no echo yet
@@ -30,8 +31,9 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// These fields hold the result of recordedLease at the times sentAt, echoedAt and from. The
-	// echoes that follow show that the other members have received the same record.
+	// These fields hold the value that recordedLease returned at sentAt, echoedAt and the start of
+	// the lease. Later echoes prove that the other members have received the same self-fencing
+	// record.
 	sentLimit, echoedLimit, limit time.Duration
 }
 
@@ -49,8 +51,9 @@ func (l *Node) hasValidLease() bool {
 	return l.hasLeaseYoungerThan(min(leaseLength(l.Timeouts), l.lease.limit))
 }
 
-// recordedLease returns the longest lease that the other nodes wait for according to the CIB, whatever
-// their own ring timeouts are. It is shorter than leaseLength until longer timeouts have been recorded.
+// recordedLease returns the lease length that the CIB records for this node. The other nodes wait
+// at least that long, whatever their own ring timeouts are. After the timeouts are raised, the
+// result is shorter than leaseLength until the CIB has been updated.
 func (l *Node) recordedLease() time.Duration {
 	if l.Root == nil || !l.isReliedOn(byWatchdog) {
 		return leaseLength(l.Timeouts)
@@ -58,8 +61,9 @@ func (l *Node) recordedLease() time.Duration {
 	return l.waitWith(l.uuid, minLease) - feedDelay - l.timeoutOf(l.uuid)
 }
 
-// confirmRingLasted reports whether echoes prove that the ring was intact until the given time. The
-// quorum view alone does not, because it lags. It requests an echo if the proof is due.
+// confirmRingLasted reports whether echoes prove that the ring was intact up to the specified time.
+// The quorum view cannot prove that, because the view lags. If the time has passed and the proof is
+// missing, the method requests an echo.
 func (l *Node) confirmRingLasted(until time.Duration) bool {
 	if l.lease.from < until && l.Now.Mono >= until {
 		l.requestEcho()
@@ -72,8 +76,8 @@ func (l *Node) hasLeaseYoungerThan(age time.Duration) bool {
 	return l.Now.Mono < min(l.lease.until, l.lease.from+age)
 }
 
-// requestEcho sends an echo request unless one is still on its way. The request is an Ask
-// message without a recipient, so controllers of all releases ignore it.
+// requestEcho sends an echo request unless an earlier request is still in transit. The request is a
+// [wire.Ask] without a recipient, so controllers of all releases ignore it.
 func (l *Node) requestEcho() {
 	e := &l.lease
 	if l.Member == (messaging.MemberID{}) || e.waiting && l.Now.Mono < e.sentAt+l.Timeouts.Reform() {

@@ -50,8 +50,9 @@ func (l *Node) leaveWith(why string, err error) {
 	l.continueDeparture()
 }
 
-// recordUnprobed records a failure of each resource that may be active although its history has been
-// erased. No probe can run once the node has left, so the other nodes would otherwise start the resource.
+// recordUnprobed records a failure for each resource that lost its history but may still be active.
+// This node cannot run probes after it has left. Without the failure, the other nodes would start a
+// second copy of the resource.
 func (l *Node) recordUnprobed() {
 	agents := map[string]lrmd.Agent{}
 	for _, id := range l.strays {
@@ -111,8 +112,8 @@ func (l *Node) continueDeparture() {
 	l.Input(fsa.InTerminate, d.why)
 }
 
-// hasOutlastedQuorum reports whether this node lacks quorum although it has not lost any node
-// unexpectedly. That happens to the last nodes when a cluster is stopped one node at a time.
+// hasOutlastedQuorum reports whether this node lacks quorum only because other nodes left cleanly.
+// That happens to the last nodes when a cluster is stopped one node at a time.
 func (l *Node) hasOutlastedQuorum() bool {
 	isLost := func(n *peer.Node) bool { return l.Record(n).Is(nodes.Lost) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.Peers.All(), isLost)

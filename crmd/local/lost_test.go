@@ -26,8 +26,9 @@ func takeRequests(l *Node) []step.Execute {
 	return list
 }
 
-// The executor dies before it answers a request. Its successor reports the lost operation again when
-// the request is retried, but that report is missed if the new watch does not exist yet.
+// The executor dies before it answers a request, so the controller retries the request. The new
+// executor then reports the operation as lost again. The controller misses that report if it has
+// not resubscribed to the executor's results yet.
 func TestLostOperationIsRepeatedOnceAfterARetriedRequest(t *testing.T) {
 	for _, report := range []string{"missed", "before the answer", "after the answer"} {
 		l := nodeRunning(t, orderedConfig)

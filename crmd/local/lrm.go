@@ -60,9 +60,9 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 }
 
 // recordMissedResults records the results that arrived while the controller was not watching the
-// executor. Comparing the snapshot with the history would not find them, because a newer
-// record replaces an older one. For example, the record of a start replaces the record of
-// the preceding probe.
+// executor. A comparison of the executor's snapshot with the history would miss some results,
+// because a newer operation record replaces an older one. For example, a start replaces the
+// preceding probe.
 func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.storeResult(res) || waited {
@@ -71,8 +71,8 @@ func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	}
 }
 
-// onExecutorRestart replaces the history with the snapshot of a new executor. An operation that
-// was in flight and that the new executor does not know is handled as lost.
+// onExecutorRestart replaces the history with the snapshot of the new executor. An unfinished
+// operation counts as lost if the new executor does not know it.
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	kept, lost := l.splitLostResults(snap)
 	known := map[string]bool{}

@@ -48,8 +48,8 @@ type machine struct {
 	agents  map[lrmd.Agent]*agent
 
 	leaving bool
-	// handedOver is set when another node has taken over writing this history. Unfinished
-	// operations are then only reported to the DC as not done.
+	// handedOver is set when another node has taken over writing this machine's history. This node
+	// then reports unfinished operations to the DC as not done, without recording them.
 	handedOver bool
 
 	// mayWriteHistory reports whether this history may be written to the CIB now.

@@ -94,8 +94,9 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	}
 }
 
-// CIBReplaced schedules a comparison of this node's history with the new CIB, which may lack the node's
-// latest writes. The DC asks for a comparison only if its own copy was replaced too.
+// CIBReplaced schedules a comparison of this node's history with the new CIB, because the new CIB
+// may lack this node's latest writes. The node cannot wait for the DC to request a comparison,
+// because the DC does so only if the DC's own CIB was replaced.
 func (l *Node) CIBReplaced() {
 	l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 }
@@ -107,9 +108,9 @@ func (l *Node) Configured() {
 	l.configureSBD()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// A controller that was killed may have left the watchdog armed. But the CIB's
-		// record of an armed watchdog may also date from before a reboot. The record is
-		// therefore not trusted if the first attempt to feed the watchdog fails.
+		// Take over the watchdog state from the CIB, because a killed controller may have left the
+		// watchdog armed. That state may also date from before a reboot, so it is not trusted if
+		// the first attempt to feed the watchdog fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0 && l.joined == 0
@@ -127,8 +128,8 @@ func (l *Node) Joined() bool { return l.joined > 0 }
 // Left reports whether this node has begun to leave the controller group.
 func (l *Node) Left() bool { return l.leaving }
 
-// Leaving reports whether this node no longer takes part in decisions, because it is leaving or is
-// stopping its resources without a DC.
+// Leaving reports whether this node is leaving, or is stopping its resources without a DC. In both
+// cases the node no longer takes part in decisions.
 func (l *Node) Leaving() bool { return l.leaving || l.alone }
 
 // Fenced reports whether this node has heard of its own fencing.

@@ -69,7 +69,8 @@ func (l *Node) machineOf(remote, id string) *machine {
 	return nil
 }
 
-// OnForget deletes resource history of this node, or of a remote node that it holds.
+// OnForget deletes resource history. The history belongs to this node, or to a remote node whose
+// connection resource runs here.
 func (l *Node) OnForget(f *wire.Forget) {
 	if f.To != l.Cfg.Self {
 		return
@@ -127,9 +128,10 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// keepsRemovedGuestKnown reports whether a resource is the removed connection or container of a guest
-// that still runs resources. No probe would restore such a history, so the scheduler would forget the
-// guest. A failed stop does not count, because deleting its record confirms that the resource is down.
+// keepsRemovedGuestKnown reports whether the scheduler needs the history of rsc to know about a
+// guest node. That is the case if rsc is the guest's connection or container, rsc is no longer
+// configured, and the guest still runs resources. No probe would restore such a history. The result
+// is false after a failed stop, because deleting that record confirms that rsc is down.
 func (l *machine) keepsRemovedGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {

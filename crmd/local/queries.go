@@ -34,8 +34,8 @@ func (l *Node) anyActive() bool {
 func (l *Node) leavesResources() bool { return !l.ready || l.anyActive() }
 
 // isDetaching reports whether this node is about to leave while its resources stay active. In
-// maintenance mode that is known as soon as the shutdown is requested. Retracting the records
-// that early lets all nodes stop at the same time.
+// maintenance mode, the result is true as soon as the shutdown is requested. Each node can then
+// retract its self-fencing records early, so all nodes can stop at the same time.
 func (l *Node) isDetaching() bool {
 	leaves := l.departure != nil || l.isShuttingDown() && l.Options.Bool("maintenance-mode")
 	return leaves && l.leavesResources()
@@ -53,9 +53,10 @@ func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && stops || l.isFrozen()
 }
 
-// isFrozen reports whether no-quorum-policy=freeze is in effect while the other partition relies on
-// fencing. That partition recovers a resource once it has fenced the node on which it last saw the
-// resource. It may consider this node down or fenced already, so it would not learn of a start here.
+// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. A
+// start is then unsafe. The other partition fences only the node where it last saw a resource, and
+// then recovers the resource. That partition may consider this node down or fenced already, so it
+// would not learn of a start here.
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
@@ -64,8 +65,8 @@ func (l *machine) isFrozen() bool {
 // that may be active although a refresh or a restart of the executor has erased its results.
 func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
 
-// isStray reports whether a stray resource is still configured and has no
-// operation result yet.
+// isStray reports whether a resource is still configured and has no operation result yet. Callers
+// use it for resources that may be active although their history was erased.
 func (l *machine) isStray(id string) bool {
 	r := l.history.Resource(id)
 	unprobed := r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active()
@@ -93,7 +94,7 @@ func (l *machine) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobedResources lists the configured stray resources.
+// unprobedResources lists the configured resources that lost their history but may still be active.
 // It omits resources about which this controller has newer information.
 func (l *Node) unprobedResources() []string {
 	known := l.possiblyActive()

@@ -95,8 +95,9 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropCanceled removes what would make a canceled operation seem to be running: its pending record,
-// and successful results that are still waiting for the agent's metadata.
+// dropCanceled removes a canceled operation's pending record. It also drops the operation's
+// successful results that are waiting for the agent's metadata. Either would make the operation
+// appear to be running.
 func (l *machine) dropCanceled(op lrmd.Op) {
 	a := l.agent(op.Agent)
 	a.held = slices.DeleteFunc(a.held, func(res lrmd.Result) bool {

@@ -59,9 +59,9 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// withdrawUnsent withdraws the operations that did not reach the executor while it was
-// unreachable. If the executor has restarted, it is unknown whether a one-shot operation
-// reached the previous executor process, so such an operation counts as lost instead.
+// withdrawUnsent withdraws the operations that never arrived at the executor. One-shot operations
+// are an exception if the executor has restarted. The previous executor may have received them, so
+// they count as lost instead.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := slices.Concat(snap.InFlight, snap.Recurring)
 	for _, res := range snap.Results {

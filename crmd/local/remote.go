@@ -25,9 +25,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The connection to a remote node is a resource of this node's executor, so its history survives a restart
-// of the controller. While that history shows the connection as running, this node is attached to the
-// remote node: it runs the DC's actions there, and it is the only writer of that node's history.
+// This node is attached to a remote node while the history shows the remote connection resource as
+// running here. An attached node runs the DC's actions on the remote node, and is the only writer
+// of the remote node's history. The connection resource belongs to this node's executor, so its
+// history survives a restart of the controller.
 
 // Limits on how long a remote node may be silent.
 const (
@@ -93,9 +94,8 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// deferConnectionResult holds back the result that would show a connection as running. The
-// result is recorded once the CIB has the remote node's history. deferConnectionResult reports
-// whether the caller must skip recording the result.
+// deferConnectionResult delays recording that a remote connection resource is running until the CIB
+// has the remote node's history. It returns true if the caller must not record res.
 func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
@@ -114,8 +114,8 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	case asked != "" && asked != op.UserData: // a stop of the connection is in progress
 		return false
 	case op.Action == "start" && res.ExitCode == outcome.NotRunning:
-		// The guest has stopped meanwhile, which is a failure of its container. Recording a failed start
-		// of the connection would ban the guest from this node.
+		// The guest node has stopped meanwhile, so its container is at fault. Do not record a
+		// failed start of the connection resource, because that would ban the guest from this node.
 		l.stopConnection(op.Resource)
 		l.ack(op.UserData, "the guest has stopped", cib.Version{})
 		return true
@@ -264,9 +264,9 @@ func (l *Node) onMachineTimer(timer string) {
 	}
 }
 
-// onConnectionLost handles a lost connection. It records the failure at once, because the
-// next monitor may be a minute away. If another node holds the remote node, no failure is
-// recorded, so that the remote node is not fenced.
+// onConnectionLost records the failure of a remote connection resource at once, because the next
+// monitor may be a minute away. If another cluster node has taken over the connection, no failure
+// is recorded, so that the remote node is not fenced.
 func (l *Node) onConnectionLost(r *remote, why string, taken bool) {
 	l.Log(step.Warn, "remote node lost", "node", r.name, "why", why)
 	switch {

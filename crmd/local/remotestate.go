@@ -23,8 +23,8 @@ import (
 // This file writes the node_state of a remote node while this node holds the connection, and when it
 // disconnects.
 
-// writeRemoteState writes the state of a remote node to the CIB, and then records that the
-// node's connection is running.
+// writeRemoteState writes the state of a remote node to the CIB. Afterwards it records the remote
+// connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
 		// The node entry survives a loss of the status section, and tells the scheduler that resources may
@@ -47,8 +47,9 @@ func (l *Node) writeRemoteState(r *remote) {
 		for _, res := range held {
 			l.record(res)
 		}
-		// Clear node_fenced last. While the connection's start is pending, the scheduler still sees the
-		// earlier failure and would fence the node again.
+		// Clear node_fenced last. While the start of the connection resource is pending, the
+		// scheduler still sees the earlier failure. Without node_fenced, the scheduler would fence
+		// the remote node again.
 		if !r.leaving {
 			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
@@ -81,8 +82,8 @@ func (l *Node) erase(r *remote, part string) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// writeDisconnected records how a remote node was left. The argument clean is true if its connection
-// was still working.
+// writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
+// true if the connection was still working when it was closed.
 func (l *Node) writeDisconnected(r *remote, clean bool) {
 	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean))
 	unprobed := l.unprobedOn(r)
@@ -102,8 +103,8 @@ func (l *Node) writeDisconnected(r *remote, clean bool) {
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
 }
 
-// unprobedOn returns the sorted names of the configured resources that may be active on a remote node
-// although its history does not say so. A refresh erases the history, and so does the end of a connection.
+// unprobedOn returns the sorted names of the configured resources that may be active on a remote
+// node but are missing from its history. A refresh erases that history, and so does a disconnect.
 func (l *Node) unprobedOn(r *remote) []string {
 	names := slices.Clone(r.strays)
 	for _, rsc := range r.history.Unconfirmed() {
@@ -114,8 +115,8 @@ func (l *Node) unprobedOn(r *remote) []string {
 	return slices.Compact(names)
 }
 
-// noteFailedConnect records that a guest which was disconnected cleanly could not be connected
-// again. The guest then counts as lost.
+// noteFailedConnect clears a guest node's clean-disconnect flag after a failed attempt to
+// reconnect. The guest then counts as lost.
 func (l *Node) noteFailedConnect(name string) {
 	if document.Get(l.NodeState(name), status.CleanDisconnectAttr) == "true" {
 		l.ownWrite(statusUpdate(view.RemoteState(name, status.CleanDisconnectAttr, "false")), nil)

@@ -76,9 +76,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults separates from an executor's snapshot the results that the controller still
-// has to handle. These are mainly the results of operations that were lost when the executor
-// died.
+// splitLostResults splits an executor's snapshot in two. The second return value holds the results
+// that the controller still has to handle, mainly those of operations that died with the executor.
+// The first return value is the snapshot without those results.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

@@ -25,12 +25,12 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge is the maximum age of the proof that a quorum of nodes hears this node.
-	// A poison pill counts as delivered after SBD's msgwait timeout, regardless of the ring's
-	// timeouts. The sum of maxQuorumProofAge, feedDelay and the watchdog's timeout must
-	// therefore not exceed msgwait. The SBD watcher checks this condition.
+	// maxQuorumProofAge is how recently a quorum of nodes must have heard this node. SBD considers
+	// a poison pill delivered after its msgwait timeout, regardless of the ring's timeouts. So
+	// maxQuorumProofAge + feedDelay + the watchdog timeout must not exceed msgwait. The SBD watcher
+	// checks this condition.
 	maxQuorumProofAge = 3 * time.Second
-	// maxPills is how many of its latest runs of SBD devices a node remembers.
+	// maxPills is the number of recently sent SBD poison pills that a node remembers.
 	maxPills = 256
 )
 
@@ -45,7 +45,7 @@ type sbdState struct {
 	pills             []sentPill
 }
 
-// A sentPill is a run of a device that sends a poison pill.
+// A sentPill describes a fence device run that sends an SBD poison pill.
 type sentPill struct {
 	id     string
 	device fencing.Device
@@ -155,14 +155,14 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	return true
 }
 
-// CheckedInVain returns an error if the current device check is pointless, because the
-// device could not fence its target even if the check succeeded.
+// CheckedInVain returns an error if the fence device being checked uses SBD and its target is not
+// known to watch the SBD disks. The device could not fence that target even if the check succeeded.
 func (l *Node) CheckedInVain() error {
 	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
-// SentInVain returns an error if the given device run has sent a poison pill that its target may
-// never have read, because the target stopped watching the SBD disks during the run.
+// SentInVain returns an error if the target of a fence device run may have missed its SBD poison
+// pill. That happens if the target stopped watching the SBD disks during the run.
 func (l *Node) SentInVain(id string) error {
 	for _, p := range l.mailbox.pills {
 		if p.id == id {
@@ -172,8 +172,9 @@ func (l *Node) SentInVain(id string) error {
 	return nil
 }
 
-// checkSBDWatcher returns an error if d sends poison pills and there is no evidence that the target
-// reads them. Remote nodes cannot give such evidence, and are assumed to run the sbd daemon.
+// checkSBDWatcher returns an error if d is an SBD device and there is no evidence that the target
+// watches the SBD disks. Remote nodes cannot give such evidence, so they are assumed to run the sbd
+// daemon.
 func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
 	n := l.Peers.ByName(target)
 	if n == nil || !fencing.SendsPills(d.Agent) {
@@ -187,7 +188,7 @@ func (l *Node) isWatchingSBD() bool {
 	return l.mailbox.watcher != "" && l.mailbox.watcher != fencing.NoWatcher
 }
 
-// wantedSBDRecord returns the value that this node's record should have.
+// wantedSBDRecord returns the value that this node's self-fencing record for SBD should have.
 func (l *Node) wantedSBDRecord() string {
 	switch {
 	case l.isDetaching() || l.mailbox.answered && !l.isWatchingSBD():

@@ -18,10 +18,10 @@ import (
 // the target resets itself. That evidence is a self-fencing record: a permanent node attribute, one
 // for each method, which says that the node runs resources only while the method works there.
 //
-// This file keeps the node's own records true. The node sets a record once the method works. It
-// retracts the record before it turns the method off, and it starts nothing while a record is set
-// whose method does not work. It also keeps the records of the nodes that cannot do so themselves:
-// absent nodes and nodes of older releases.
+// This file keeps the self-fencing records accurate. A node sets its record once the self-fencing
+// method works, and retracts the record before turning the method off. If a record is set but the
+// method does not work, the node starts no resources. Each node also maintains the records of
+// absent nodes and of nodes that run older releases.
 
 const (
 	timerRecords = "self-fencing records"
@@ -34,7 +34,7 @@ const recordsSince = 3
 
 type selfFencing struct {
 	timerSet bool
-	// reliedOn holds the methods by which other nodes may consider this node fenced.
+	// reliedOn holds the self-fencing methods that other nodes may expect this node to use.
 	reliedOn map[method]bool
 	writes   map[recordKey]*recordWrite // the latest write of each record
 }
@@ -83,8 +83,9 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
 	case l.lease.from <= last.endedAt:
-		// The CIB also acknowledges writes in a partition without quorum, and the quorum view
-		// may lag. A lease that began after the write shows that the ring had not changed.
+		// A successful write does not prove that the other nodes saw the retraction. The CIB also
+		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
+		// after the write, because such a lease proves that the ring had not changed.
 		l.requestEcho()
 	default:
 		l.records.reliedOn[m] = false
@@ -92,14 +93,16 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	}
 }
 
-// isAcknowledged reports whether w is a retraction that succeeded in the current ring, which has quorum.
+// isAcknowledged reports whether the write w has retracted a self-fencing record. The write must
+// have succeeded in the current ring, and that ring must have quorum.
 func (l *Node) isAcknowledged(w *recordWrite) bool {
 	return w != nil && w.value == recordRetracted && w.ok &&
 		l.hasQuorum() && w.ring == l.Quorum.Ring && l.Ring.Seq <= w.ring.Seq
 }
 
-// writeRecord writes a record, unless that has to wait. Records are written only with quorum,
-// because a merge would discard the change.
+// writeRecord writes a self-fencing record to the CIB, or does nothing if the write must wait. For
+// example, the write waits for quorum, because a change without quorum is discarded when the
+// partitions merge.
 func (l *Node) writeRecord(key recordKey, value string) {
 	last := l.records.writes[key]
 	if last != nil && (!last.ended || last.value == value && l.Now.Mono < last.endedAt+rewriteDelay) {
@@ -121,7 +124,8 @@ func (l *Node) writeRecord(key recordKey, value string) {
 }
 
 // whyNotProtected returns why this node must not start or promote resources yet, or "" if it may.
-// A node without quorum cannot retract a record, and no-quorum-policy decides what it starts.
+// Without quorum the result is "", because the node cannot retract its self-fencing records then.
+// In that case no-quorum-policy decides what starts.
 func (l *Node) whyNotProtected() string {
 	switch {
 	case !l.Quorum.Quorate:
@@ -133,9 +137,9 @@ func (l *Node) whyNotProtected() string {
 	return ""
 }
 
-// syncPeerRecords updates the records that other nodes cannot update themselves. It reports whether
-// any of those records may need an update later. Every controller does this, because the DC may
-// run an older release.
+// syncPeerRecords updates the self-fencing records of nodes that cannot update their own. It
+// reports whether any record of another node may need an update later. Every controller calls it,
+// because the DC may run an older release.
 func (l *Node) syncPeerRecords() (inUse bool) {
 	for _, m := range methods {
 		inUse = inUse || l.isEnabled(m)
@@ -161,8 +165,8 @@ func (l *Node) isEnabled(m method) bool {
 	return l.canUseWatchdogs()
 }
 
-// hasDetached reports whether a node's controller has exited cleanly, possibly with active resources.
-// If that happened before this controller started, only the CIB shows it.
+// hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources
+// active. An exit from before this controller started is visible only in the CIB.
 func (l *Node) hasDetached(n *peer.Node) bool {
 	r := l.Record(n)
 	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
@@ -174,7 +178,8 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	case l.hasDetached(n) && l.Runs(n.UUID()):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
-		// The node runs nothing, and it has to join before it starts anything.
+		// It is safe to set the self-fencing record of an absent node that runs nothing, because
+		// the node has to join before it starts anything.
 		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
 			return recordSet
 		}

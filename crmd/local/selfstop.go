@@ -19,9 +19,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A selfStop tracks a node that stops its resources on its own. The node first executes the scheduler's
-// graph, and then stops any remaining resources in the reverse order of their starts. After a failed stop
-// it runs the scheduler again, which omits the stops that a mandatory order forbids.
+// A selfStop tracks the progress of a node that stops its resources without a DC. The node first
+// executes a transition graph from the scheduler. It then stops any remaining resources in reverse
+// start order. After a failed stop, the node runs the scheduler again. The new graph omits the
+// stops that would violate a mandatory ordering constraint.
 type selfStop struct {
 	waiting      []*graph.Synapse       // synapses that have not been fired
 	open         map[int]bool           // IDs of the unfinished actions and of the failed stops
@@ -114,7 +115,8 @@ func (l *Node) stopNext() {
 	}
 }
 
-// fireReady fires the synapses whose inputs have ended, and reports whether there were any.
+// fireReady starts each synapse of the transition graph whose prerequisite actions have ended. It
+// reports whether it started any synapse.
 func (l *Node) fireReady() bool {
 	s := &l.selfStop
 	var ready, waiting []*graph.Synapse
@@ -209,7 +211,7 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
-	// At worst, the operation is queued behind all other operations of the executor.
+	// Allow for the worst case, in which the executor runs all its other operations first.
 	wait := op.StartDelay + op.Timeout + time.Second
 	for _, other := range m.unfinishedOps {
 		wait += other.StartDelay + other.Timeout
@@ -240,8 +242,8 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 	return timeout
 }
 
-// continueSelfStop is called after a result was recorded. If the node is stopping its resources
-// without a DC, continueSelfStop continues with the next stops.
+// continueSelfStop starts the next stops if the node is stopping its resources without a DC. It is
+// called after each operation result is recorded.
 func (l *Node) continueSelfStop(res lrmd.Result) {
 	s := &l.selfStop
 	_, own := s.running[res.Op.UserData]

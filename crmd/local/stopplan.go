@@ -45,9 +45,9 @@ func (l *Node) planStops() {
 	l.holdUnplanned(host.Active)
 }
 
-// holdUnplanned keeps the configured resources running that the scheduler refuses to stop, for
-// example because a blocked resource needs them. It does so only if the other nodes will
-// wait for a fencing. Otherwise they start those resources, which then must not run here.
+// holdUnplanned keeps a configured resource running if the scheduler refuses to stop it, for
+// example because a blocked resource needs it. This is safe only if the other nodes must fence this
+// node before they start the resource. Otherwise holdUnplanned does nothing.
 func (l *Node) holdUnplanned(active []selfstop.Resource) {
 	if l.fenced || !l.Options.Bool("stonith-enabled") {
 		return
@@ -119,9 +119,9 @@ func (l *Node) describeUnprobed() []selfstop.Resource {
 	return list
 }
 
-// guestToStop returns a guest node's machine if the guest's resources must be stopped
-// before its container, and nil otherwise. It also returns nil if the guest is unreachable
-// or a stop has failed there, because stopping the container then ends the resources.
+// guestToStop returns the machine of a guest node whose resources must be stopped before its
+// container, and nil otherwise. An unreachable guest, or a guest with a failed stop, also yields
+// nil. Stopping the container then ends the guest's resources.
 func (l *Node) guestToStop(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The scheduler does not stop "fs" if the stop of the unmanaged "app", which needs it, has failed.
-// The node overrules the scheduler only if the other nodes will not wait for a fencing.
+// The unmanaged resource "app" needs "fs" and has failed to stop, so the scheduler does not stop
+// "fs". The node stops "fs" anyway only if fencing is disabled.
 func TestShutdownWithoutDCKeepsWhatABlockedResourceNeeds(t *testing.T) {
 	const app = `<primitive id="app" template="dummy">`
 	const unmanaged = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
@@ -34,7 +34,8 @@ func TestShutdownWithoutDCKeepsWhatABlockedResourceNeeds(t *testing.T) {
 	}
 }
 
-// The device of "fs" changes in the configuration while its start is running. The node then stops on its own.
+// The parameter "device" of the resource "fs" is reconfigured while "fs" is starting. The node then
+// stops its resources without a DC. The stop must use the parameters of the start.
 func TestOwnStopBehindARunningStartGetsItsParameters(t *testing.T) {
 	for name, finished := range map[string]bool{"control": true, "start still running": false} {
 		t.Run(name, func(t *testing.T) {

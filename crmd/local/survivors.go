@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// resourcesAfterCutOff returns the resources that may still run on a remote node although a
-// fence device has cut that node off. Such a node must not be connected, because it would then
-// be unfenced.
+// resourcesAfterCutOff returns the resources that may still run on a remote node after a fence
+// device cut off its storage access. If there are any, the cluster must not connect to the remote
+// node, because connecting would unfence it.
 func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	state := l.NodeState(r.name)
 	if r.guest || document.Get(state, "in_ccm") == "true" {
@@ -32,8 +32,8 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced {
 		return names
 	}
-	// The record of the fencing may have been lost with the status section. A resource that has been
-	// recovered on another node is then the only evidence.
+	// The CIB may have lost its status section, and with it the record of the fencing. The only
+	// remaining evidence of the fencing is then a resource that was recovered on another node.
 	return slices.DeleteFunc(names, func(id string) bool {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)

@@ -10,11 +10,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A DC that fences a node waits for the agents that are still unfencing it, so every possible DC has to know of them.
-// The ring can deliver an order to this node and break before the others have it. An unfencing agent therefore starts
-// only after every other controller has answered a request that followed the order.
+// Before a DC fences a node, it waits for the agents that are still unfencing that node. Any
+// controller may become the DC, so every controller has to know of those agents. However, the ring
+// can break after delivering an unfencing order only to this node. An unfencing agent therefore
+// starts only after all other controllers have acknowledged the order.
 
-// askWitnesses sends that request, and returns the controllers that have to answer.
+// askWitnesses asks the other controllers to acknowledge an unfencing order, and returns those
+// controllers.
 func (l *Node) askWitnesses(run *wire.FenceRun) (witnesses []messaging.MemberID) {
 	for _, n := range l.Peers.All() {
 		if n.Member != (messaging.MemberID{}) && n.ID != l.Cfg.Self {
@@ -25,8 +27,8 @@ func (l *Node) askWitnesses(run *wire.FenceRun) (witnesses []messaging.MemberID)
 	return witnesses
 }
 
-// OnAnswer notes that a controller has answered, and so has received the order with the same ID. Every
-// controller receives the answers, including its own, and counts the agent's timeout from the last one.
+// OnAnswer records that a controller has acknowledged the unfencing order with ID a.ID. Every
+// controller receives all acknowledgments, and counts the fence agent's timeout from the last one.
 func (l *Node) OnAnswer(from messaging.MemberID, a *wire.Answer) {
 	l.Fences.Acknowledged(l.Now.Mono, a.ID)
 	for i := range l.delayed {

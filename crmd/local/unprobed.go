@@ -11,18 +11,18 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The scheduler probes a resource only if the node has no record of it. A recurring monitor can be
-// on its way while a refresh or a restart of the executor erases the history. Its record would then
-// suppress the probe, and the node would never learn that the resource is active. Such a monitor
-// is therefore canceled, and the scheduler orders it again after the probe.
+// The scheduler probes a resource only if the node has no operation record for it. A refresh or an
+// executor restart can erase the history while a recurring monitor is in flight. The monitor's
+// record would then suppress the probe, and the node would never learn that the resource is active.
+// Such a monitor is therefore canceled, and the scheduler orders it again after the probe.
 
 // expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
 func expectsActive(op lrmd.Op) bool {
 	return op.Interval > 0 && targetRC(op) != int(outcome.NotRunning)
 }
 
-// precedesProbe reports whether op monitors an active resource that has no one-shot operation in
-// the history.
+// precedesProbe reports whether op is a recurring monitor of an active resource that still needs a
+// probe. A resource needs a probe if its history has no one-shot operation.
 func (l *machine) precedesProbe(op lrmd.Op) bool {
 	r := l.history.Resource(op.Resource)
 	return expectsActive(op) && (r == nil || r.Last() == nil)
@@ -35,7 +35,8 @@ func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
 		!slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return isOneShot(r.Op) })
 }
 
-// cancelIfUnprobed cancels a monitor that precedes its probe, and marks its result as canceled.
+// cancelIfUnprobed cancels a recurring monitor if its resource has not been probed yet. In that
+// case it returns res marked as canceled.
 func (l *machine) cancelIfUnprobed(res lrmd.Result) lrmd.Result {
 	op := res.Op
 	if res.Status == lrmd.StatusCancelled || !l.precedesProbe(op) {

@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that holds resources feeds its watchdog only while it has quorum and a valid
-// lease (see lease.go). Another node can therefore fence it simply by waiting. The wait is
-// the length of the lease plus the watchdog's timeout. If the waiting node has quorum
-// in one ring without the target for that whole time, nothing can still be running on the target.
+// A node that holds resources feeds its watchdog only while it has quorum and a valid lease (see
+// lease.go). Another node can therefore fence it simply by waiting for the lease length plus the
+// watchdog timeout. For that whole time, the waiting node must stay in one quorate ring that
+// excludes the target. Afterwards, nothing can still be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
@@ -96,8 +96,9 @@ func (l *Node) isArmed() bool {
 	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
 }
 
-// wantedWatchdogRecord returns the value that this node's record should have. The record is also
-// retracted for a change of the timeout, because the executor disarms a device that refuses it.
+// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog
+// should have. The record is retracted before a timeout change, because the executor disarms a
+// watchdog that rejects the new timeout.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	failed := w.armed == 0 && w.note != ""
@@ -134,9 +135,9 @@ func (l *Node) watchdogTick() {
 // feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
 // other nodes may be waiting for the watchdog to reset this node.
 //
-// Disarming needs the same proof of quorum as feeding, because the other nodes do not see
-// options that were changed without quorum. An idle node that considers itself quorate
-// needs that proof too, because an order to start a resource may still be on its way.
+// Disarming needs a valid lease just as feeding does. The options may have been changed without
+// quorum, and the other nodes would not see that change. An idle node that considers itself quorate
+// also needs a valid lease, because an order to start a resource may be in transit.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
@@ -199,9 +200,10 @@ func (l *Node) Fed(ev step.Fed) {
 	}
 }
 
-// publishWatchdog reports whether the CIB shows the current state of the watchdog, and updates
-// the CIB if not. The state is kept in node_state itself, because a lost node's transient
-// attributes are deleted before the wait for its watchdog ends.
+// publishWatchdog writes the watchdog's state to the CIB if necessary, and reports whether the CIB
+// was already up to date. The state is stored in the node_state element itself. Transient
+// attributes would not work, because they are deleted while the cluster still waits for a lost
+// node's watchdog.
 func (l *Node) publishWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
 	var armed, lease time.Duration
@@ -272,9 +274,10 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// restartWaitsInNewRing discards the time already waited if the ring has changed. Between two rings,
-// a member may have formed a quorum with the target, even if both rings have the same members.
-// Only consecutive sequence numbers rule that out, because a member's ring numbers always increase.
+// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. Even
+// if the old and new rings have the same members, a member may have formed a quorum with the target
+// in between. The waits continue only if the two rings also have consecutive sequence numbers. A
+// member's ring numbers always increase, so no ring can lie between them.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -339,8 +342,8 @@ func (l *Node) isQuorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring)
 }
 
-// notePartitionRisk records the current time if another partition could order this node's fencing
-// without this node noticing. It must be called for every view of the ring.
+// notePartitionRisk records the latest time at which another partition could have ordered this
+// node's fencing unnoticed. It must be called for every view of the ring.
 func (l *Node) notePartitionRisk() {
 	rival := l.whyWatchdogUnsafe() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {
