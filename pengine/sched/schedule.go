@@ -4,6 +4,7 @@
 package sched
 
 import (
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -60,7 +61,7 @@ func Schedule(in Input) (*Result, error) {
 		}
 		// Schedule again, and this time treat these nodes as lost. The loop ends because each
 		// round names other nodes.
-		set.NoReconnect = append(set.NoReconnect, lost...)
+		set.NoReconnect += " " + strings.Join(lost, " ")
 	}
 }
 

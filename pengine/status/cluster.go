@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -141,8 +142,9 @@ type Settings struct {
 	LocationOnly bool
 	Sanitized    bool
 	// NoReconnect names the remote and guest nodes that count as lost while they are disconnected,
-	// even if the cluster could reconnect to them.
-	NoReconnect []string
+	// even if the cluster could reconnect to them. The names are separated by spaces, because a
+	// slice would make Settings incomparable.
+	NoReconnect string
 }
 
 // Unpack parses a CIB without modifying it. The caller must not modify the status section while the
@@ -152,7 +154,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 		return nil, ErrNotCIB
 	}
 	c := &Cluster{Root: normalize(privateCopy(schema.Current(root))), Now: set.Now, Sanitized: set.Sanitized}
-	c.noReconnect = set.NoReconnect
+	c.noReconnect = strings.Fields(set.NoReconnect)
 	c.Quorate = value.True(document.Get(c.Root, "have-quorum"))
 	config := document.Child(c.Root, "configuration")
 	c.opDefaults = document.Child(config, "op_defaults")
