@@ -239,10 +239,11 @@ func (l *Lab) AwaitWhole() {
 	}
 }
 
-// Read reads a group's events until f returns true.
+// Read reads a group's events until f returns true. Its timeout only detects a hang, and is long
+// because some tests first fill a queue, which is slow on a busy machine.
 func Read(t testing.TB, g messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	for {
 		ev, err := g.Next(ctx)
