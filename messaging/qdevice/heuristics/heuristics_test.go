@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -82,22 +83,29 @@ func TestAllChecksMustPass(t *testing.T) {
 
 // A program that hangs must fail at the timeout and be killed along with its children.
 func TestHungCheckIsKilledAtTimeout(t *testing.T) {
-	mark := filepath.Join(t.TempDir(), "mark")
+	// The script's child holds a pipe open, so the pipe reaches its end only when the child has died.
+	fifo := filepath.Join(t.TempDir(), "fifo")
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pipe, err := os.OpenFile(fifo, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = pipe.Close() }()
 	script := filepath.Join(t.TempDir(), "hang")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\n(sleep 1; touch "+mark+") & sleep 30\n"), 0o755); err != nil {
+	if err := os.WriteFile(script, []byte("#!/bin/sh\nsleep 30 >"+fifo+" &\nwait\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := pipe.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
 	r := Runner{Checks: []Check{check(t, script)}, Log: slog.New(slog.DiscardHandler)}
-	start := time.Now()
 	if r.Run(t.Context(), 200*time.Millisecond) {
-		t.Error("passed")
+		t.Error("the hung check passed")
 	}
-	if d := time.Since(start); d > 10*time.Second {
-		t.Errorf("took %v", d)
-	}
-	time.Sleep(2 * time.Second) // a surviving child would create the file after one second
-	if _, err := os.Stat(mark); err == nil {
-		t.Error("the program's child kept running")
+	if _, err := io.ReadAll(pipe); err != nil {
+		t.Errorf("the check or its child kept running: %v", err)
 	}
 }
 
