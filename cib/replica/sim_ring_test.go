@@ -11,7 +11,7 @@ import (
 
 // This file simulates what the messaging layer does when the ring is disturbed.
 
-// post gives an event to a node. Quorum views come from a stream of their own, which may fall behind.
+// post delivers an event to a node. Quorum views come from a stream of their own, which may fall behind.
 func (w *simCluster) post(n *node, ev Event) {
 	if _, isView := ev.(*Quorum); isView && (len(n.lateViews) > 0 || w.lossy && w.rng.IntN(4) == 0) {
 		n.lateViews = append(n.lateViews, ev)

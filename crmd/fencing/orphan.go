@@ -12,7 +12,7 @@ import (
 // continues an operation, and so does a partition with quorum. Any other partition must not run a device for
 // it, because the target may have been fenced already and be back in service.
 
-// A Standing says whether a partition may act for the whole cluster.
+// A Standing describes whether a partition may act for the whole cluster.
 type Standing int
 
 // The standings.

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// assignVotes gives node i+1 the votes at index i.
+// assignVotes sets the votes of node i+1 to the value at index i.
 func assignVotes(c *engine.Config, votes []uint32) {
 	c.Nodes = append([]engine.Node(nil), c.Nodes...)
 	c.Quorum.Votes, c.Quorum.ExpectedVotes = votes[c.Self-1], 0

@@ -71,7 +71,7 @@ func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 // proposal may be in effect on other nodes.
 //
 // A node that has restarted may have forgotten a rule that it confirmed. If informedOnly is
-// set, the votes of such nodes do not count.
+// set, the votes of such nodes are ignored.
 func (c *Core) isAccepted(informedOnly bool) bool {
 	if !c.usesRules() || c.hasAllVotes() {
 		return true
