@@ -247,13 +247,13 @@ func (e *Engine) notifyArbiter() {
 // multicastDeviceState multicasts the state of this node's quorum device.
 func (e *Engine) multicastDeviceState() {
 	info := e.votes.Info()
-	e.queueOwnOperation(operation{Op: opInfo, Info: &info})
+	e.queueOperation(operation{Op: opInfo, Info: &info})
 }
 
-// queueOwnOperation multicasts an operation on the engine's own behalf, and does not wait for its
+// queueOperation multicasts an operation on the engine's own behalf, and does not wait for its
 // delivery. During a synchronization, the operation stays queued until the synchronization
 // ends.
-func (e *Engine) queueOwnOperation(op operation) {
+func (e *Engine) queueOperation(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
 		e.fail(err)

@@ -116,16 +116,6 @@ func (e *Engine) handleReloadActions(as []reload.Action) {
 	}
 }
 
-// queueOperation multicasts an operation without waiting for its delivery.
-func (e *Engine) queueOperation(op operation) {
-	body, err := encodeMsgpack(&op)
-	if err != nil {
-		e.fail(err)
-		return
-	}
-	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
-}
-
 // readConfigAsync reads the configuration in the background, and then calls the given
 // function while holding the engine's lock.
 func (e *Engine) readConfigAsync(then func(*Draft, error)) {

@@ -126,7 +126,7 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 				e.window.Stop()
 			}
 			e.window = e.cfg.Clock.AfterFunc(a.After, func() {
-				e.post(func() { e.queueOwnOperation(operation{Op: opWindow, Ring: e.ring.Seq}) })
+				e.post(func() { e.queueOperation(operation{Op: opWindow, Ring: e.ring.Seq}) })
 			})
 		case *quorum.StopWindow:
 			if e.window != nil {
@@ -135,9 +135,9 @@ func (e *Engine) handleQuorumActions(as []quorum.Action) {
 		case *quorum.Tell:
 			e.multicastDeviceState()
 		case *quorum.Propose:
-			e.queueOwnOperation(operation{Op: opPropose, Rule: &a.Rule})
+			e.queueOperation(operation{Op: opPropose, Rule: &a.Rule})
 		case *quorum.Confirm:
-			e.queueOwnOperation(operation{Op: opConfirm, Rule: &quorum.Rule{ID: a.ID}})
+			e.queueOperation(operation{Op: opConfirm, Rule: &quorum.Rule{ID: a.ID}})
 		case *quorum.Track:
 			e.saveExpectedVotes(a.Votes)
 		case *quorum.Waiting:
