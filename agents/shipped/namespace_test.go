@@ -217,7 +217,7 @@ func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
 	go func() {
 		buf := make([]byte, 100)
 		for {
-			n, _, err := unix.Recvfrom(fd, buf, 0)
+			n, err := receive(fd, buf)
 			if err != nil {
 				return
 			}
@@ -294,6 +294,17 @@ func listenOnPeer(t *testing.T, proto uint16) int {
 	return fd
 }
 
+// receive reads one packet. The kernel does not restart a read on a socket with a timeout
+// after a signal, such as the SIGCHLD of an agent or the Go runtime's SIGURG.
+func receive(fd int, buf []byte) (int, error) {
+	for {
+		n, _, err := unix.Recvfrom(fd, buf, 0)
+		if !errors.Is(err, unix.EINTR) {
+			return n, err
+		}
+	}
+}
+
 func TestIPaddr2RepeatsGratuitousARP(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -305,7 +316,7 @@ func TestIPaddr2RepeatsGratuitousARP(t *testing.T) {
 	ip := netip.MustParseAddr("192.0.2.10")
 	buf := make([]byte, 100)
 	for i := range 6 { // three announcements, each as a request and a reply
-		n, _, err := unix.Recvfrom(fd, buf, 0)
+		n, err := receive(fd, buf)
 		if err != nil {
 			t.Fatalf("packet %d: %v", i, err)
 		}
@@ -328,7 +339,7 @@ func TestIPaddr2SendsNeighborAdvertisementForIPv6(t *testing.T) {
 	want := neighborAdvertisement(eth0.Attrs().HardwareAddr, netip.MustParseAddr("2001:db8::10"))
 	buf := make([]byte, 1500)
 	for {
-		n, _, err := unix.Recvfrom(fd, buf, 0)
+		n, err := receive(fd, buf)
 		if err != nil {
 			t.Fatal("no neighbor advertisement was received: ", err)
 		}

@@ -331,7 +331,7 @@ func TestFenceAgentIsKilledAfterStopOrCrash(t *testing.T) {
 				t.Errorf("the agent of the next daemon is %d, %v", again, err)
 			}
 		}
-		if dead, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0); dead != 1 {
+		if !died(fd, 0) {
 			t.Errorf("%v: the fence agent is still running", sig)
 		}
 		_ = unix.Close(fd)
