@@ -86,6 +86,7 @@ system() {
 		put 644 "$t" "$units/$(basename "$u")"
 	done
 	rm -f "$t"
+	put 755 dist/start-daemons "$libexec/start-daemons"
 	put 755 dist/generators/quorate "${units%/system}/system-generators/quorate"
 	put 644 dist/sysusers.d/quorate.conf /usr/lib/sysusers.d/quorate.conf
 	put 644 dist/tmpfiles.d/quorate.conf /usr/lib/tmpfiles.d/quorate.conf

@@ -55,6 +55,39 @@ func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
 	c.awaitWebNode(settleTimeout)
 }
 
+// A stop that interrupts the start of a daemon is not a failure of any unit.
+func TestStopDuringStartLeavesNoFailedUnit(t *testing.T) {
+	c := newCluster(t, 3)
+	n := c.members()[0]
+	for _, tc := range []struct{ daemon, start, stop string }{
+		{"quorate-messagingd", "corosync", "corosync"},
+		{"quorate-messagingd", "pacemaker", "corosync"},
+		{"quorate-messagingd", "quorate.target", "quorate.target"},
+		{"quorate-crmd", "pacemaker", "pacemaker"},
+		{"quorate-crmd", "pacemaker", "corosync"},
+		{"quorate-crmd", "quorate.target", "pacemaker"},
+	} {
+		// The daemon's start waits for a unit that never finishes starting.
+		c.run(n, "systemd-run", "--no-block", "--collect", "--unit=obstacle", "--service-type=oneshot",
+			"--property=Before="+tc.daemon+".service", "sleep", "infinity")
+		c.run(n, "systemctl", "start", "--no-block", tc.start)
+		c.awaitLine(n, "pgrep -af '^(/usr/bin/)?systemctl start'", tc.daemon)
+		c.run(n, "systemctl", "stop", tc.stop)
+		c.run(n, "systemctl", "stop", "obstacle")
+		c.run(n, "systemctl", "stop", "quorate.target", "pacemaker", "corosync")
+		if out := c.run(n, "systemctl", "list-units", "--failed", "--no-legend", "--plain", "quorate*", "pacemaker*", "corosync*"); out != "" {
+			t.Errorf("after start %s and stop %s, while %s was starting:\n%s", tc.start, tc.stop, tc.daemon, out)
+			c.run(n, "systemctl", "reset-failed")
+		}
+	}
+	// A daemon that really cannot start still makes the unit fail.
+	c.run(n, "sh", "-c", "echo 'totem {' >/etc/corosync/corosync.conf")
+	if r := c.try(n, "systemctl", "start", "corosync"); r.Err() == nil {
+		t.Error("systemctl start corosync succeeded with a broken corosync.conf")
+	}
+	c.run(n, "systemctl", "stop", "quorate-messagingd")
+}
+
 // stopAndRestart stops the given unit on the active node and checks that no daemon or resource is running when
 // systemctl returns. It then starts the node again and returns the node that now runs the web group.
 func (c *cluster) stopAndRestart(active *lab.Node, unit string) *lab.Node {
