@@ -14,7 +14,12 @@ import (
 // after it has acted.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
-	c = formedCluster(t, 2, fencedConfig())
+	c = newCluster(t, 2, 3, fencedConfig())
+	for i := range c.nodes {
+		c.boot(i)
+		c.runFor(100 * time.Millisecond) // The first node has the longest uptime, so it wins every election.
+	}
+	c.waitFor("form and start", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	target = c.dc()
 	c.fenceAnswerDelay = 20 * time.Second
 	c.split(map[int]int{target.i: 1})

@@ -10,11 +10,22 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 )
 
 // Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
 // restarted its messaging daemon, so its attributes are kept for a grace period. They are deleted if
 // the node does not return in time, returns with another controller, or is fenced.
+
+// bootIDAttr is the transient attribute that names the boot to which a node's transient attributes belong.
+const bootIDAttr = "#boot-id"
+
+// hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were
+// set. The attributes outlive a boot if no DC saw the node leave and return, while a CIB daemon on
+// another node kept the status section.
+func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
+	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), bootIDAttr))
+}
 
 // startExpiry starts the grace period for a node's transient attributes.
 func (s *nodeStates) startExpiry(n *peer.Node) {

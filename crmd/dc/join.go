@@ -173,7 +173,7 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 	b := &batch{then: then}
 	all := b.add()
 	j.addNode(n, b)
-	if j.Record(n).Attributes.Stale {
+	if j.Record(n).Attributes.Stale || hasAttributesOfEarlierBoot(j.Cluster, n) {
 		gone := b.add()
 		j.states.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && j.Seen.Attr(n.UUID(), "shutdown") != "" {
@@ -190,7 +190,7 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	if msg.Shutdown && j.Seen.Attr(n.UUID(), "shutdown") == "" {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Value: strconv.FormatInt(j.Now.Wall.Unix(), 10)}, nil)
 	}
-	j.syncFeatureSet(from, n)
+	j.syncMemberAttrs(from, n)
 	j.states.syncNodeStates()
 	j.transitions.invalidate("node " + n.Name + " joined")
 	j.advanceState()

@@ -59,7 +59,7 @@ func (j *joins) listNode(n *peer.Node, then func(cib.Version, error)) {
 	}, then)
 }
 
-// restoreMembers restores the node entries and feature sets of members that the CIB has lost.
+// restoreMembers restores the node entries, feature sets and boot IDs of members that the CIB has lost.
 func (j *joins) restoreMembers() {
 	nodes := document.Section(j.Root, "nodes")
 	for _, m := range j.round.In(join.Confirmed) {
@@ -71,7 +71,7 @@ func (j *joins) restoreMembers() {
 			j.Log(step.Warn, "restoring a member that is missing from the nodes section", "node", n.Name)
 			j.listNode(n, nil)
 		}
-		j.syncFeatureSet(m, n)
+		j.syncMemberAttrs(m, n)
 	}
 }
 
@@ -89,9 +89,12 @@ func entriesWithSameName(section *etree.Element, tag string, n *peer.Node) []*et
 	return list
 }
 
-// syncFeatureSet updates a member's #feature-set attribute if it is out of date.
-func (j *joins) syncFeatureSet(m messaging.MemberID, n *peer.Node) {
+// syncMemberAttrs updates a member's feature set and boot ID attributes if they are out of date.
+func (j *joins) syncMemberAttrs(m messaging.MemberID, n *peer.Node) {
 	if j.Seen.Attr(n.UUID(), "#feature-set") != j.features[m] {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: j.features[m]}, nil)
+	}
+	if boot := j.Record(n).LastBoot(); boot != "" && j.Seen.Attr(n.UUID(), bootIDAttr) != boot {
+		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: bootIDAttr, Value: boot}, nil)
 	}
 }
