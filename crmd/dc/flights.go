@@ -109,7 +109,7 @@ func (t *transitions) noteCompletion(f *runningAction, failed bool) {
 	}
 }
 
-// noteProgress notes that the executor of a node has finished an operation.
+// noteProgress restarts the timeouts of a node's actions, usually because its executor has finished an operation.
 func (t *transitions) noteProgress(node string) {
 	if t.progress == nil {
 		t.progress = map[string]time.Duration{}

@@ -4,18 +4,34 @@
 package dc
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 )
 
 // OnOutage shows in the status which daemons a node reports as unusable.
+//
+// If the executor is unusable and no other node can take over, the timeouts of the node's actions begin
+// again. Those actions have not run, and recording them as failed would keep their resources stopped
+// after the executor has returned.
 func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
+	if slices.Contains(strings.Fields(o.Daemons), string(step.ExecutorDaemon)) && !d.hasUsableNode() {
+		d.transitions.noteProgress(n.Name)
+	}
 	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons {
 		return
 	}
 	d.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: crmd.AttrUnusableDaemons, Value: o.Daemons, Delete: o.Daemons == ""}, nil)
+}
+
+// hasUsableNode reports whether any online node has a working executor and CIB daemon.
+func (d *Controller) hasUsableNode() bool {
+	return slices.ContainsFunc(d.Peers.All(), func(n *peer.Node) bool { return n.Online() && !d.Record(n).VitalOutage })
 }
 
 // EndsSchedulerRun reports whether the expiry of a timer means that the scheduler has not answered in time.
