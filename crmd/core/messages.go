@@ -105,6 +105,8 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		c.node.ArmWatchdog()
 	case m.JoinAck != nil:
 		c.node.OnJoinAck(from, m.JoinAck)
+	case m.JoinConfirm != nil:
+		c.node.OnMemberJoined()
 	case m.Invoke != nil:
 		c.noteRemoteContact(&m.Invoke.Action)
 		c.noteActivation(m.Invoke)
