@@ -34,6 +34,36 @@ func (h *entry) isStopOfNeverActive() bool {
 	return true
 }
 
+// isFaultOfFewNodes reports whether the resource's agent works on enough cluster nodes that the
+// resource can be recovered there. That is the case if the agent has found the resource stopped on
+// more nodes than it has failed on, or if there is one node of each kind.
+//
+// The history does not show that a resource ran before a reboot or a cold start. Without this check,
+// one broken node could therefore keep a service down that the other nodes are able to run.
+func (h *entry) isFaultOfFewNodes() bool {
+	id := document.ID(h.xml.Parent())
+	working, broken := 0, 0
+	for state := range document.Children(h.c.statusXML, "node_state") {
+		n := h.c.FindNode(document.Get(state, "uname"))
+		hist := document.ChildWith(document.At(state, "lrm", "lrm_resources"), "lrm_resource", "id", id)
+		ops, _, _ := SortedHistory(hist)
+		switch {
+		case n == nil || len(ops) == 0:
+		case !confirmsStopped(ops[len(ops)-1]):
+			broken++
+		case !n.Remote && n.Online:
+			working++
+		}
+	}
+	return working > broken || working == 1 && broken == 1
+}
+
+// confirmsStopped reports whether a history entry is a successful stop, or a probe that found the resource stopped.
+func confirmsStopped(op *etree.Element) bool {
+	rc := ExitCode(intAttr(op, "rc-code", 0))
+	return document.Get(op, "operation") == "stop" && rc == ExitOK || isProbeEntry(op) && rc == ExitNotRunning
+}
+
 // mayHaveRun reports whether a history entry suggests that the resource may have been active. It
 // returns false only for a successful stop, a failed stop with known-active="false", and a probe
 // that did not find the resource.

@@ -141,7 +141,7 @@ func (h *entry) failurePolicy() (OnFail, Role) {
 	op := h.r.Operation(h.task, h.intervalMS, true)
 	meta := h.c.OpMeta(h.r, h.n, h.task, h.intervalMS, op)
 	f := h.c.OnFailOf(h.r, h.task, h.intervalMS, meta)
-	if _, asked := meta["on-fail"]; f == OnFailFence && !asked && h.isStopOfNeverActive() {
+	if _, asked := meta["on-fail"]; f == OnFailFence && !asked && h.isStopOfNeverActive() && !h.isFaultOfFewNodes() {
 		h.c.warnf("%s failed to stop on %s but was never active there; blocking it instead of fencing the node "+
 			"(check that the software it needs is installed)", h.r.ID, h.n.Name)
 		f = OnFailBlock
