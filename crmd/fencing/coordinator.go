@@ -70,6 +70,8 @@ type Run struct {
 	IfAbsent bool
 	// IfUnusable is set if the device must not act once the target has recovered from a daemon outage.
 	IfUnusable bool
+	// IfNoQuorum is set if the device must not act once the target's partition has quorum again.
+	IfNoQuorum bool
 }
 
 // Output holds the messages that the caller has to send after a call of the coordinator.

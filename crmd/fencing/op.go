@@ -39,6 +39,8 @@ type op struct {
 	bootIDSetAt time.Duration // when req.BootID was last set
 	// runCondition says how long the order for the current device run stays valid.
 	runCondition condition
+	// runIfNoQuorum is set if that order also ends when quorum returns.
+	runIfNoQuorum bool
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
@@ -183,7 +185,7 @@ func (o *op) recordAnswer(a Answer) {
 	case OnTargetOnly:
 		st.onTarget = true
 	case Withdrawn:
-		if o.longestCondition() < o.runCondition {
+		if o.longestCondition() < o.runCondition || o.runIfNoQuorum && !o.endsWithQuorum() {
 			delete(l.tried, o.node) // Retry, because a request that joined later still needs the fencing.
 		}
 	}

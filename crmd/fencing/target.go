@@ -99,6 +99,11 @@ func (o *op) longestCondition() condition {
 	return least
 }
 
+// endsWithQuorum reports whether all of the operation's requests are withdrawn when quorum returns.
+func (o *op) endsWithQuorum() bool {
+	return o.req.IfNoQuorum && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfNoQuorum })
+}
+
 // whyUnneeded returns why the fencing request is no longer needed, or "" if it is still needed.
 func (r Request) whyUnneeded(t Target) string {
 	switch {
@@ -185,6 +190,8 @@ func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	if first {
 		o.runCondition = o.longestCondition()
 	}
+	o.runIfNoQuorum = first && o.endsWithQuorum()
+	r.IfNoQuorum = o.runIfNoQuorum
 	r.IfAbsent = o.runCondition == whileAbsent
 	r.IfUnusable = o.runCondition == whileUnusable
 	if first && !o.isClientPowerOff() {

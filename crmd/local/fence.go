@@ -101,7 +101,6 @@ func (l *Node) runDelayed() {
 // whyObsolete returns the reason to withdraw an order to run a fence device, or "" if the order is
 // still valid.
 func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
-	n := l.Peers.ByName(run.Target)
 	switch {
 	case l.Fences.HasResult(run.Op):
 		// During the fencing delay, the DC lost contact with this node and ended the operation. No
@@ -109,9 +108,18 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		return "the operation has ended"
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
+	}
+	return l.whyUnneeded(run)
+}
+
+// whyUnneeded returns why the cause of a fencing order has ended, or "" if it still holds.
+func (l *Node) whyUnneeded(run *wire.FenceRun) string {
+	switch n := l.Peers.ByName(run.Target); {
 	case n == nil:
 	case l.Record(n).Working() && l.Record(n).Outlived(run.BootID):
 		return run.Target + " has rebooted since the request"
+	case run.IfNoQuorum && l.Record(n).Working() && l.Quorum.Quorate:
+		return "the partition of " + run.Target + " has quorum again"
 	case run.IfAbsent:
 		return l.Excused(n)
 	case run.IfUnusable:

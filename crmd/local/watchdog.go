@@ -32,21 +32,25 @@ const (
 )
 
 type watchdog struct {
-	timerSet    bool          // timerWatchdog is set
-	exempt      bool          // this node is not in the host list of the fence_watchdog device
-	beingFenced bool          // this node is being fenced by its watchdog
-	armed       time.Duration // the timeout that the watchdog is armed with, or 0
-	fedAt       time.Duration // when the watchdog was last fed
-	starving    bool          // the watchdog is not fed because the lease has expired
-	inherited   bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
-	note        string        // names the watchdog, or says why there is none
-	waits       []watchdogWait
+	timerSet  bool          // timerWatchdog is set
+	exempt    bool          // this node is not in the host list of the fence_watchdog device
+	armed     time.Duration // the timeout that the watchdog is armed with, or 0
+	fedAt     time.Duration // when the watchdog was last fed
+	starving  bool          // the watchdog is not fed because the lease has expired
+	inherited bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
+	note      string        // names the watchdog, or says why there is none
+	waits     []watchdogWait
+	// orders holds the orders to fence this node by its watchdog whose cause still holds.
+	orders []wire.FenceRun
 	// timedOutWaits holds, for each fencing target, the start time of a wait for its watchdog
 	// that timed out. An entry is kept while its target stays away. The next fencing attempt
 	// continues the wait, because a target may need more time than one attempt allows.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view that the waits last saw
 }
+
+// isBeingFenced reports whether this node has stopped feeding its watchdog on the order of a DC.
+func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
@@ -121,6 +125,7 @@ func (l *Node) watchdogTick() {
 	if w.armed > 0 && l.isReliedOn(byWatchdog) && (l.Quorum.Quorate || l.mayHoldResources()) {
 		timeout = w.armed // The watchdog stays as it is until its record has been retracted.
 	}
+	l.dropUnneededOrders()
 	if timeout > 0 || w.armed > 0 {
 		l.feedWatchdog(timeout)
 	}
@@ -148,7 +153,7 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "timeout", w.armed)
 	}
 	w.starving = starving
-	if !w.beingFenced && !unproven && !l.mustAwaitOffer() {
+	if !w.isBeingFenced() && !unproven && !l.mustAwaitOffer() {
 		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
 	}
 }
@@ -225,7 +230,7 @@ func (l *Node) publishWatchdog() bool {
 // watchdog as disarmed.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
-	if !w.timerSet || w.beingFenced {
+	if !w.timerSet || w.isBeingFenced() {
 		return false
 	}
 	w.armed = 0
@@ -257,7 +262,7 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	n, why := l.Peers.ByName(f.Target), l.whyNoWatchdogFencing(f)
 	if why == "" && n.ID == l.Cfg.Self {
 		l.Log(step.Error, "this node is being fenced: its watchdog is not fed any more")
-		l.watchdog.beingFenced = true
+		l.watchdog.orders = append(l.watchdog.orders, *f)
 	}
 	switch {
 	case f.To != l.Cfg.Self:
@@ -272,6 +277,18 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 		delete(l.watchdog.timedOutWaits, f.Target)
 		l.AwaitWatchdogs()
 	}
+}
+
+// dropUnneededOrders lets this node feed its watchdog again if the cause of its fencing has ended
+// before the reset. This is safe because no wait succeeds while the node can renew its lease.
+func (l *Node) dropUnneededOrders() {
+	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(f wire.FenceRun) bool {
+		why := l.whyUnneeded(&f)
+		if why != "" {
+			l.Log(step.Warn, "the fencing of this node by its watchdog is withdrawn", "why", why)
+		}
+		return why != ""
+	})
 }
 
 // restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. Even
@@ -310,7 +327,9 @@ func (l *Node) AwaitWatchdogs() {
 			w.lasts = max(w.lasts, l.waitWith(n.UUID(), leaseLength(l.Timeouts)))
 		}
 		ran := &wire.FenceRan{ID: w.run.ID, Op: w.run.Op}
-		switch {
+		switch unneeded := l.whyUnneeded(&w.run); {
+		case unneeded != "":
+			ran.Why, ran.Cause = unneeded, string(fencing.Withdrawn)
 		case away && l.confirmRingLasted(w.away+w.lasts) && !l.Stale:
 			// The evidence is checked again, because the target may have disarmed its watchdog
 			// after the order, or this node's CIB may have been out of date.

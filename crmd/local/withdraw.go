@@ -99,7 +99,7 @@ func (l *Node) holdsOnlyUnmanaged() bool {
 // the node lost. It does nothing if the watchdog is about to reset the node, because a
 // restarted controller would feed the watchdog again.
 func (l *Node) DropOut(daemons string) {
-	if l.watchdog.beingFenced {
+	if l.watchdog.isBeingFenced() {
 		return
 	}
 	l.Log(step.Error, "cannot manage resources; dropping out of the cluster", "daemons", daemons)

@@ -146,6 +146,9 @@ type FenceRun struct {
 	// If IfUnusable is set, the order is withdrawn when the target's daemons work again.
 	// Earlier releases ignore it.
 	IfUnusable bool `codec:",omitempty"`
+	// If IfNoQuorum is set, the order is withdrawn when the target is a member of a partition
+	// with quorum. Earlier releases ignore it.
+	IfNoQuorum bool `codec:",omitempty"`
 }
 
 // A FenceRan is the result of a FenceRun.
