@@ -20,6 +20,7 @@ func (c *Core) handle(ev step.Event) {
 		c.node.AwaitWatchdogs()
 	case step.ConfigChange:
 		c.onConfigChange(ev.Change)
+		c.node.AwaitWatchdogs()
 	case step.Quorum:
 		c.onQuorum(ev.View)
 		c.node.AwaitWatchdogs()

@@ -56,7 +56,9 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 		}
 		e.Back = !c.confirmLateFencing(n)
 	default:
-		r.Fence(c.newFencingReport(e), v.Now.Mono)
+		report := c.newFencingReport(e)
+		report.ProvesIdle = v.IsWatchdog(e.Device) && !r.JoinedAfter(ordered.At)
+		r.Fence(report, v.Now.Mono)
 		c.reviewReports()
 	}
 	return e

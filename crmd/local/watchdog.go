@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -19,7 +20,7 @@ import (
 // A node that holds resources feeds its watchdog only while it has quorum and a valid lease (see
 // lease.go). Another node can therefore fence it simply by waiting for the lease length plus the
 // watchdog timeout. For that whole time, the waiting node must stay in one quorate ring that
-// excludes the target. Afterwards, nothing can still be running on the target.
+// has no controller of the target. Afterwards, nothing can still be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
@@ -310,8 +311,8 @@ func (l *Node) restartWaitsInNewRing() {
 	}
 }
 
-// AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring,
-// because a node that returns even briefly feeds its watchdog again.
+// AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring
+// or the group, because a node that returns even briefly feeds its watchdog again.
 func (l *Node) AwaitWatchdogs() {
 	l.notePartitionRisk()
 	l.restartWaitsInNewRing()
@@ -355,10 +356,21 @@ func (l *Node) AwaitWatchdogs() {
 	l.watchdog.waits = left
 }
 
-// isQuorateWithout reports whether this node has quorum in a ring that lacks the target.
+// isQuorateWithout reports whether this node has quorum in a ring that lacks the target, or in which
+// the target is unattended.
 func (l *Node) isQuorateWithout(target string) bool {
 	n := l.Peers.ByName(target)
-	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring)
+	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
+}
+
+// isUnattended reports whether a ring member has no controller, and can be treated like a node outside
+// the ring. Only a controller in the group can renew the lease. After the wait, the node has therefore
+// either been reset, or has never armed its watchdog in this boot and so has started nothing.
+//
+// The exception is a node that has stayed in the ring with active resources. Its watchdog must be armed,
+// so the wait does not succeed until the ring has noticed the reset. Older releases expect that of every node.
+func (l *Node) isUnattended(n *peer.Node) bool {
+	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= recordsSince
 }
 
 // notePartitionRisk records the latest time at which another partition could have ordered this

@@ -232,6 +232,13 @@ func (c *Cluster) CutsOff(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
 }
 
+// IsWatchdog reports whether a fence device fences by waiting for the target's watchdog.
+func (c *Cluster) IsWatchdog(device string) bool {
+	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool {
+		return d.ID == device && d.Agent == fencing.WatchdogAgent
+	})
+}
+
 func wireEvents(list []fencing.Event) []wire.FenceEvent {
 	out := make([]wire.FenceEvent, 0, len(list))
 	for _, e := range slices.Backward(list) {

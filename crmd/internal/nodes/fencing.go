@@ -15,7 +15,8 @@ import (
 // machine, or the device only cuts nodes off from storage or the network.
 //
 // Such a report is therefore confirmed in only two cases. Either the node leaves the ring
-// in time, or the node's controller receives the report, stops all resources and exits.
+// in time, or the node's controller receives the report, stops all resources and exits. The
+// exception is a wait for a watchdog; see [Report.ProvesIdle].
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -23,6 +24,9 @@ type Report struct {
 	Event fencing.Event
 	// CutsOff is set if the device leaves the machine running.
 	CutsOff bool
+	// ProvesIdle is set if the result shows that nothing runs on the node, whether or not the
+	// machine was reset. A node without a controller then need not leave the ring.
+	ProvesIdle bool
 	// LeaveBy is the latest time at which the ring would notice that the machine was
 	// switched off. A node that leaves the ring after this time survived the fencing and
 	// may still be running.
@@ -46,7 +50,7 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:
 		return // The node came back while the administrator's confirmation was in transit.
-	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced):
+	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced), report.ProvesIdle && !r.hasController():
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
 		return // A second report does not extend the deadlines.
@@ -58,6 +62,9 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	r.Apply(in, now)
 	r.isUnverified = false
 }
+
+// JoinedAfter reports whether a controller of the node has completed a join after the given time.
+func (r *Record) JoinedAfter(at time.Duration) bool { return r.identity.joinedAt > at }
 
 // IsFenced reports whether an earlier fencing still covers the node, so that no device has to run again.
 func (r *Record) IsFenced() bool {
