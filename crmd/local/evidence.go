@@ -108,9 +108,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	case isSet(evidence):
 		return nil
 	case m == byWatchdog:
-		return fmt.Errorf("%s has never reported an armed watchdog: start its stack, or confirm that it is down", n.Name)
+		return fmt.Errorf("there is no record that %s arms a watchdog: start its stack, or confirm that it is down", n.Name)
 	}
-	return fmt.Errorf("%s has never reported that it watches the SBD disks: start its stack, or confirm that it is down", n.Name)
+	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
 // isReliedOn reports whether other nodes may rely on this node to fence itself by method m.

@@ -5,11 +5,14 @@ package stack
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -141,12 +144,34 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
-		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached):
+		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
+			w.showsLostWatchdogRecord(m, able):
 			w.recovery.settled = false
 			return true
 		}
 	}
 	return false
+}
+
+// showsLostWatchdogRecord reports whether the evidence that a node arms its watchdog was lost with a
+// replaced disk, and the status says so. Such a node must not count as fenced, because it cannot be told
+// from one that runs services without a watchdog.
+func (w *world) showsLostWatchdogRecord(m *machine, able []*machine) bool {
+	hasRecord := func(o *machine) bool {
+		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
+		for pair := range document.All(node, "nvpair") {
+			if document.Get(pair, "name") == "self-fence-watchdog" {
+				return true
+			}
+		}
+		return false
+	}
+	if w.cfg.fencing != "watchdog" || !w.ledger.wiped || slices.ContainsFunc(able, hasRecord) {
+		return false
+	}
+	history := able[0].controller.core.FenceHistory(m.name)
+	last := slices.IndexFunc(history, func(e crmd.FenceEvent) bool { return e.State != fencing.StatePending })
+	return last >= 0 && strings.Contains(history[last].Reason, "no record that "+m.name+" arms a watchdog")
 }
 
 // indexSettings indexes the settings that the administrator's steps change.
