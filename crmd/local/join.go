@@ -33,7 +33,7 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 	for _, m := range o.To {
 		if m == l.Member {
 			l.joined, l.ackedBy = 0, 0
-			l.watchdog.inherited = false
+			l.watchdog.offered = true
 			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + joinRetryInterval})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
 				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,

@@ -113,7 +113,7 @@ func (l *Node) Configured() {
 		// the first attempt to feed the watchdog fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
-		w.inherited = w.armed > 0 && l.joined == 0
+		w.inherited = w.armed > 0
 		l.watchdogTick()
 	}
 	l.SyncRecords()

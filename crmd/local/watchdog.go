@@ -38,7 +38,8 @@ type watchdog struct {
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
 	starving  bool          // the watchdog is not fed because the lease has expired
-	inherited bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
+	inherited bool          // an earlier controller may have armed the watchdog
+	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
 	// orders holds the orders to fence this node by its watchdog whose cause still holds.
@@ -166,7 +167,7 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 func (l *Node) mustAwaitOffer() bool {
 	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+maxElectionWait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
-	return l.watchdog.inherited && mayBeQuorate && !electionStalls
+	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !electionStalls
 }
 
 // ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
