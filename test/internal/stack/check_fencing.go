@@ -42,6 +42,9 @@ type fencingStatus struct {
 	// the machine is a healthy member with the current release. Until then, the partition
 	// with quorum cannot know that the machine has been upgraded.
 	lacksWatchdog bool
+	// armedWithQuorum is set once the machine has fed its watchdog in a partition with quorum.
+	// Before that, the cluster cannot have a record of the watchdog.
+	armedWithQuorum bool
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot

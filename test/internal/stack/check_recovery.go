@@ -145,7 +145,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
 		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
-			w.showsLostWatchdogRecord(m, able):
+			w.showsMissingWatchdogRecord(m, able):
 			w.recovery.settled = false
 			return true
 		}
@@ -153,10 +153,10 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 	return false
 }
 
-// showsLostWatchdogRecord reports whether the evidence that a node arms its watchdog was lost with a
-// replaced disk, and the status says so. Such a node must not count as fenced, because it cannot be told
-// from one that runs services without a watchdog.
-func (w *world) showsLostWatchdogRecord(m *machine, able []*machine) bool {
+// showsMissingWatchdogRecord reports whether the cluster cannot know that a node arms its watchdog, and
+// the status says so. Either the node has never armed it with quorum, or the record was lost with a replaced
+// disk. Such a node must not count as fenced, because it may run services without a watchdog.
+func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	hasRecord := func(o *machine) bool {
 		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
 		for pair := range document.All(node, "nvpair") {
@@ -166,7 +166,8 @@ func (w *world) showsLostWatchdogRecord(m *machine, able []*machine) bool {
 		}
 		return false
 	}
-	if w.cfg.fencing != "watchdog" || !w.ledger.wiped || slices.ContainsFunc(able, hasRecord) {
+	mayBeMissing := w.ledger.wiped || !m.fencingStatus.armedWithQuorum
+	if w.cfg.fencing != "watchdog" || !mayBeMissing || slices.ContainsFunc(able, hasRecord) {
 		return false
 	}
 	history := able[0].controller.core.FenceHistory(m.name)

@@ -280,6 +280,9 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 	if timeout == 0 {
 		return
 	}
+	if m.bus.running() && m.bus.quorate() {
+		m.fencingStatus.armedWithQuorum = true
+	}
 	fed := m.watchdog
 	m.w.after(timeout, m.untilPowerLoss(func() {
 		if m.watchdog == fed {
