@@ -112,22 +112,6 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return l.whyUnneeded(run)
 }
 
-// whyUnneeded returns why the cause of a fencing order has ended, or "" if it still holds.
-func (l *Node) whyUnneeded(run *wire.FenceRun) string {
-	switch n := l.Peers.ByName(run.Target); {
-	case n == nil:
-	case l.Record(n).Working() && l.Record(n).Outlived(run.BootID):
-		return run.Target + " has rebooted since the request"
-	case run.IfNoQuorum && l.Record(n).Working() && l.Quorum.Quorate:
-		return "the partition of " + run.Target + " has quorum again"
-	case run.IfAbsent:
-		return l.Excused(n)
-	case run.IfUnusable:
-		return l.Recovered(n)
-	}
-	return ""
-}
-
 // A deferredRun is an unfencing order that waits for this node to receive a newer configuration.
 // With the old parameters, the device could grant access to the wrong disk, and the target would
 // still count as unfenced.
