@@ -32,6 +32,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
 		l.ack(m.Key, "with fencing enabled, a node without quorum starts, promotes and migrates nothing", cib.Version{})
+	case l.runsUnseenOp(a.Primitive.ID):
+		l.ack(m.Key, "an operation from before the connection is still running", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
@@ -53,6 +55,14 @@ func (l *machine) invoke(m *wire.Invoke) {
 		}
 		l.invokeOp(op)
 	}
+}
+
+// runsUnseenOp reports whether a remote node still runs an operation of the resource that began before
+// this node connected. The DC may have made its plan before the connection, without waiting for that
+// operation. A new action would then time out in the executor's queue, and its pending record would
+// hide the running operation from the next plan.
+func (l *machine) runsUnseenOp(rsc string) bool {
+	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
 
 // otherJoinedNodes lists the other cluster nodes that have ever joined.
