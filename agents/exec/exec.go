@@ -121,7 +121,7 @@ type waiter struct {
 	exited chan struct{}
 	mu     sync.Mutex
 	reaped bool             // guarded by mu
-	state  *os.ProcessState // set before the exited channel is closed
+	state  *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
 // wait waits for the process to exit and reaps it. If a signal killed the process, wait first
@@ -140,9 +140,9 @@ func (w *waiter) wait() {
 		w.kill()
 	}
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.reaped = true
-	w.mu.Unlock()
-	w.state, _ = w.p.Wait()
+	w.state, _ = w.p.Wait() // does not block, because the process has exited
 }
 
 // kill kills the whole process group, unless the process has already been reaped.
@@ -154,8 +154,21 @@ func (w *waiter) kill() {
 	}
 }
 
-// supervise waits for the process, and kills it if the timeout expires or ctx is
-// canceled.
+// hasExited asks the kernel whether the process has exited. The exited channel can lag behind,
+// especially after this program was paused.
+func (w *waiter) hasExited() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.reaped {
+		return w.state != nil
+	}
+	var info unix.Siginfo
+	err := unix.Waitid(unix.P_PID, w.p.Pid, &info, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil)
+	return err == nil && info.Signo != 0
+}
+
+// supervise waits for the process, and kills it if the timeout expires or ctx is canceled. A
+// process that has already exited keeps its own outcome, however late that is noticed.
 func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Duration, out *Outcome) {
 	var late <-chan time.Time
 	if timeout > 0 {
@@ -165,34 +178,43 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	}
 	select {
 	case <-w.exited:
+	case <-late:
+		out.TimedOut = !w.hasExited()
+	case <-ctx.Done():
+		out.Cancelled = !w.hasExited()
+	}
+	if !out.TimedOut && !out.Cancelled {
+		<-w.exited
 		w.recordExit(out)
 		if out.Signal == 0 {
 			return
 		}
-	case <-late:
-		out.TimedOut = true
-	case <-ctx.Done():
-		out.Cancelled = true
 	}
 	w.kill()
+	out.Stuck = w.survivesKill(ck)
+}
+
+// survivesKill waits for the killed process group to exit. It reports whether a member is still
+// alive after [UnkillableAfter].
+func (w *waiter) survivesKill(ck clock.Clock) bool {
+	groupSurvives := func() bool { return GroupSurvives(agents.Process{PID: w.p.Pid}) }
 	t := ck.NewTimer(UnkillableAfter)
 	defer t.Stop()
 	select {
 	case <-w.exited:
 	case <-t.C():
-		out.Stuck = true
-		return
+		return !w.hasExited() || groupSurvives()
 	}
 	// The killed process has exited, but one of its children may still be stuck.
-	for GroupSurvives(agents.Process{PID: w.p.Pid}) {
+	for groupSurvives() {
 		select {
 		case <-t.C():
-			out.Stuck = true
-			return
+			return groupSurvives()
 		default:
 			_, _ = unix.Poll(nil, groupPollMillis)
 		}
 	}
+	return false
 }
 
 // groupPollMillis is the interval at which a killed process group is checked for

@@ -44,6 +44,27 @@ func (c *Class) reload(ctx context.Context) error {
 	return err
 }
 
+// lastQueryTimeout limits the query that follows the timeout of an action.
+const lastQueryTimeout = time.Second
+
+// hasSucceeded reports whether the state of a unit shows that an action has succeeded after all. If
+// this program was paused, the deadline can expire before systemd's timely reply is read.
+func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, lastQueryTimeout)
+	defer cancel()
+	u, err := c.mgr.unit(ctx, name)
+	if err != nil {
+		return false
+	}
+	switch action {
+	case "stop":
+		return isStopped(u)
+	case "start", "monitor", "status":
+		return isActive(u) && !u.hasJob
+	}
+	return false
+}
+
 // runJob runs a systemd job and returns the result. If the result is lost, the
 // request is sent again, unless the unit has already reached the desired state. Resending
 // is safe because systemd merges the request with any job that is still queued or running.

@@ -111,6 +111,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if timeout <= 0 {
 		timeout = 100 * time.Second
 	}
+	parent := ctx
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var r agents.Result
@@ -123,6 +124,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		r = c.monitor(ctx, name)
 	default:
 		r = agents.Failed(agents.Unimplemented, agents.StatusDone, "systemd units do not support the action %q", req.Action)
+	}
+	if isExecError(r) && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.hasSucceeded(parent, req.Action, name) {
+		r = agents.Result{}
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {

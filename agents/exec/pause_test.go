@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+// A pausedClock imitates a caller that is paused for a long time. Its timers have already expired
+// when they are returned.
+type pausedClock struct{ *clock.Manual }
+
+func (c pausedClock) NewTimer(d time.Duration) clock.ChanTimer {
+	t := c.Manual.NewTimer(d)
+	c.Advance(d)
+	return t
+}
+
+// awaitZombie waits until a child has exited, without reaping it.
+func awaitZombie(p agents.Process) {
+	for errors.Is(unix.Waitid(unix.P_PID, p.PID, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) {
+		continue
+	}
+}
+
+// A program that has exited has not timed out, even if its caller notices the exit only after the
+// deadline. The service that the program started must survive.
+func TestExitDuringAPauseOfTheCallerIsNoTimeout(t *testing.T) {
+	c := sh("sleep 1000 & echo $!; exit 7")
+	c.Timeout, c.Started = time.Minute, awaitZombie
+	o := Runner{Clock: pausedClock{clock.NewManual(time.Now())}}.Run(t.Context(), c)
+	service, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if StartTime(service) == 0 || isKillPending(strconv.Itoa(service)) {
+		t.Error("the service was killed")
+	} else {
+		_ = syscall.Kill(service, syscall.SIGKILL)
+	}
+	if o.TimedOut || o.Stuck || o.Code != 7 {
+		t.Errorf("the outcome is %+v, want the exit code 7", o)
+	}
+}
