@@ -80,10 +80,14 @@ func KillLeftOver(p agents.Process) bool {
 		return false
 	}
 	defer func() { _ = unix.Close(fd) }()
+	killedBefore := isKillPending(strconv.Itoa(p.PID))
 	// Check the start time only after opening the pidfd, so that a match proves that the
 	// pidfd refers to the right process.
 	if StartTime(p.PID) != p.Start || syscall.Kill(-p.PID, syscall.SIGKILL) != nil {
 		return false
+	}
+	if killedBefore {
+		return true // Waiting again for each unkillable process could delay the caller for minutes.
 	}
 	for {
 		_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(killWait.Milliseconds()))
@@ -93,9 +97,28 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
+// KillOrphans kills the members of a process group whose leader p has exited. The kernel may have
+// reused the group's ID since then, so the environment of a member must contain the marker (a
+// KEY=value entry). KillOrphans waits briefly for the members to exit, and reports whether anything
+// was killed.
+func KillOrphans(p agents.Process, mark string) bool {
+	if p.PID <= 1 || StartTime(p.PID) != 0 {
+		return false
+	}
+	marked := hasMember(p, func(pid string) bool { return slices.Contains(readNULSeparated("/proc/"+pid+"/environ"), mark) })
+	if !marked || syscall.Kill(-p.PID, syscall.SIGKILL) != nil {
+		return false
+	}
+	for left := killWait; left > 0 && GroupSurvives(p); left -= groupPollMillis * time.Millisecond {
+		_, _ = unix.Poll(nil, groupPollMillis)
+	}
+	return true
+}
+
 // FindMarked finds processes that an earlier run of this program started but did not record. A
 // process qualifies if it is a session leader, its environment contains the marker (a KEY=value
-// entry), and the match function accepts it.
+// entry), and the match function accepts it. The result lists the processes in the order in which
+// they were accepted.
 //
 // If one of these processes starts a daemon, the daemon inherits the marker. The match
 // function must therefore reject daemons.
@@ -165,7 +188,10 @@ func awaitExit(pid int) {
 
 // GroupSurvives reports whether a member of p's process group is still alive after
 // SIGKILL, which usually means that the member is blocked on a device.
-func GroupSurvives(p agents.Process) bool {
+func GroupSurvives(p agents.Process) bool { return hasMember(p, isKillPending) }
+
+// hasMember reports whether p's process group has a living member that satisfies match.
+func hasMember(p agents.Process, match func(pid string) bool) bool {
 	if p.PID <= 1 || errors.Is(syscall.Kill(-p.PID, 0), syscall.ESRCH) {
 		return false
 	}
@@ -173,7 +199,7 @@ func GroupSurvives(p agents.Process) bool {
 	return slices.ContainsFunc(names, func(n os.DirEntry) bool {
 		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
 		st, ok := parseStat(b)
-		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && isKillPending(n.Name())
+		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && match(n.Name())
 	})
 }
 

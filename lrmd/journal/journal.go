@@ -43,6 +43,15 @@ const (
 	Version = 2
 )
 
+// An Origin describes what an agent process was started for.
+type Origin struct {
+	// Run is the unfinished run that the process belongs to. It is 0 for a process that has
+	// already survived SIGKILL.
+	Run queue.Run `json:"-"`
+	// Changes lists the resources that the process may change. It is empty for a monitor.
+	Changes []string `json:"changes,omitempty"`
+}
+
 // A State is the result of replaying a journal.
 type State struct {
 	// Version is the format version of the file that was read. It is ignored when
@@ -55,11 +64,11 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. A process that was
-	// started before the file was last rewritten stays listed until the next rewrite, even if its
-	// operation has ended. The reason is that a rewrite does not record which operation a process
-	// belongs to.
+	// The Running field lists the agent processes that may still be running. A process without an
+	// origin may stay listed until the next rewrite, even if its operation has ended.
 	Running []agents.Process
+	// The Origins field describes the processes in Running. Older releases recorded no origins.
+	Origins map[agents.Process]Origin
 	// The Unfinished field lists the operations without a result, if the journal had no room for
 	// their full records. The entries have no parameters. They serve only to find the agent
 	// processes of those operations.
@@ -210,7 +219,12 @@ func (j *Journal) Save(c queue.Change) error {
 	return j.append(rec)
 }
 
-// Started records a process that was started for one run of an operation.
+// StartedFor records a process that was started for one run of an operation.
+func (j *Journal) StartedFor(o Origin, p agents.Process) error {
+	return j.append(record{Run: o.Run, Process: &p, Origin: &o})
+}
+
+// Started is like [Journal.StartedFor], but does not record which resources the process may change.
 func (j *Journal) Started(run queue.Run, p agents.Process) error {
 	return j.append(record{Run: run, Process: &p})
 }

@@ -5,6 +5,7 @@ package journal
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -31,6 +32,7 @@ type record struct {
 	Forgotten  string          `json:"forgotten,omitempty"`
 	Run        queue.Run       `json:"run,omitempty"`
 	Process    *agents.Process `json:"process,omitempty"`
+	Origin     *Origin         `json:"origin,omitempty"`
 	Ended      bool            `json:"ended,omitempty"`
 }
 
@@ -45,7 +47,7 @@ type replay struct {
 	lastCall   int
 	pending    map[int]lrmd.Op
 	results    map[queue.Key]lrmd.Result
-	running    map[queue.Run][]agents.Process
+	running    map[queue.Run][]record
 }
 
 func newReplay() *replay {
@@ -54,7 +56,7 @@ func newReplay() *replay {
 		instances: lrmd.Instances{},
 		pending:   map[int]lrmd.Op{},
 		results:   map[queue.Key]lrmd.Result{},
-		running:   map[queue.Run][]agents.Process{},
+		running:   map[queue.Run][]record{},
 	}
 }
 
@@ -85,7 +87,7 @@ func (r *replay) apply(rec record) {
 			}
 		}
 	case rec.Process != nil:
-		r.running[rec.Run] = append(r.running[rec.Run], *rec.Process)
+		r.running[rec.Run] = append(r.running[rec.Run], rec)
 	case rec.Ended:
 		delete(r.running, rec.Run)
 	}
@@ -146,11 +148,24 @@ func (r *replay) state() State {
 	for _, list := range [][]queue.Pending{s.Recurring, s.Once} {
 		slices.SortFunc(list, func(a, b queue.Pending) int { return cmp.Compare(a.CallID, b.CallID) })
 	}
-	for _, ps := range r.running {
-		s.Running = append(s.Running, ps...)
-	}
-	slices.SortFunc(s.Running, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
+	s.Running, s.Origins = r.processes()
 	return s
+}
+
+// processes returns the processes that may still be running, and their origins.
+func (r *replay) processes() (running []agents.Process, origins map[agents.Process]Origin) {
+	for _, rec := range slices.Concat(slices.Collect(maps.Values(r.running))...) {
+		running = append(running, *rec.Process)
+		if rec.Origin == nil {
+			continue
+		}
+		if origins == nil {
+			origins = map[agents.Process]Origin{}
+		}
+		origins[*rec.Process] = Origin{Run: rec.Run, Changes: rec.Origin.Changes}
+	}
+	slices.SortFunc(running, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
+	return running, origins
 }
 
 // records returns the records that reproduce s when they are replayed.
@@ -169,7 +184,11 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		recs = append(recs, record{Process: &p}) // recorded under run number 0, which is never marked as ended
+		rec := record{Process: &p} // Run number 0 is never marked as ended.
+		if o, ok := s.Origins[p]; ok {
+			rec.Run, rec.Origin = o.Run, &o
+		}
+		recs = append(recs, rec)
 	}
 	// Write the list of active resources after the operation results, so that it overrides any
 	// outdated state that the results imply. If the disk has room for only some of the records,

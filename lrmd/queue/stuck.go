@@ -80,7 +80,7 @@ func (c *Core) expire(now time.Duration, e *entry) {
 }
 
 // Unsettled returns the resources that may still be changed by agents that the previous
-// executor left running.
+// executor left running. It is the cautious answer for an agent whose operation is unknown.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

@@ -36,7 +36,8 @@ func TestUnkillableAgentBlocksResourceStop(t *testing.T) {
 	}
 }
 
-// The next executor blocks only the resources that Unsettled names when it finds an unkillable agent.
+// The next executor blocks the resources that Unsettled names when it finds an unkillable agent whose
+// operation is unknown.
 func TestCleanupKeepsAResourceBlockedAcrossARestart(t *testing.T) {
 	c := New(DefaultConfig(2))
 	submit(t, c, operation("start", ""))

@@ -5,6 +5,7 @@ package runner
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,16 +38,25 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
 	}
-	left := slices.Concat(old.Running, exec.FindMarked(e.envMark(old.Boot), func(args, env []string) bool {
-		return isFencing(args, env) || isAgentOfAny(slices.Concat(old.Once, old.Recurring, old.Unfinished), args, env)
-	}))
+	mark := e.envMark(old.Boot)
+	origins := findAgents(old, mark)
+	maps.Copy(origins, old.Origins)
+	left := slices.AppendSeq(slices.Clone(old.Running), maps.Keys(origins))
 	slices.SortFunc(left, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
 	for _, p := range slices.Compact(left) {
-		if exec.KillLeftOver(p) {
+		origin, known := origins[p]
+		if !known {
+			origin.Changes = old.Unsettled()
+		}
+		// An agent usually dies of SIGPIPE after the crash, but its children could still complete
+		// the operation. The children of a finished run may be the service itself, and a gap in
+		// the journal may hide the end of a run.
+		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
+		if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
 			e.cfg.Log.Warn("killed an agent that the previous executor left running", "pid", p.PID)
 		}
 		if exec.GroupSurvives(p) {
-			e.blockLeftOver(p, old.Unsettled())
+			e.blockLeftOver(p, origin.Changes)
 		}
 	}
 	if n := len(old.Once); n > 0 {
@@ -54,10 +64,37 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	}
 }
 
-// isAgentOfAny reports whether a process with the given arguments and environment is
-// running the agent for any of the operations.
-func isAgentOfAny(ops []queue.Pending, args, env []string) bool {
-	return slices.ContainsFunc(ops, func(p queue.Pending) bool { return isAgentOf(p.Op, args, env) })
+// findAgents searches the process table for the agents of the previous executor. The journal lacks
+// the agents that fence a node and those that were started just before the crash.
+func findAgents(old journal.State, mark string) map[agents.Process]journal.Origin {
+	ops := slices.Concat(old.Once, old.Recurring, old.Unfinished)
+	var accepted []journal.Origin
+	found := exec.FindMarked(mark, func(args, env []string) bool {
+		origin, ok := originOf(ops, args, env)
+		if ok {
+			accepted = append(accepted, origin)
+		}
+		return ok
+	})
+	origins := map[agents.Process]journal.Origin{}
+	for i, p := range found {
+		origins[p] = accepted[i]
+	}
+	return origins
+}
+
+// originOf returns the origin of a process with the given arguments and environment. It returns
+// false if the process neither fences a node nor runs the agent for any of the operations.
+func originOf(ops []queue.Pending, args, env []string) (origin journal.Origin, ok bool) {
+	if isFencing(args, env) {
+		return origin, true
+	}
+	for _, p := range ops {
+		if isAgentOf(p.Op, args, env) {
+			origin.Changes, ok = append(origin.Changes, changedBy(p.Op)...), true
+		}
+	}
+	return origin, ok
 }
 
 // isAgentOf reports whether a process is running the agent for op. The program name must

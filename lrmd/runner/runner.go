@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -64,8 +63,8 @@ type Executor struct {
 	// The remaining fields belong to the event loop.
 	core    *queue.Core
 	journal *journal.Journal
-	procs   map[queue.Run]agents.Process
-	stuck   []stuckAgent // agents that could not be killed
+	procs   map[queue.Run]agentProcess
+	stuck   []agentProcess // agents that could not be killed
 	cancels map[queue.Run]context.CancelFunc
 	watches map[*watch]struct{}
 	closing bool
@@ -91,7 +90,7 @@ func New(cfg Config) (*Executor, error) {
 	e := &Executor{
 		cfg: cfg, boot: hex.EncodeToString(id), metrics: newMetrics(cfg.Metrics),
 		events: make(chan func(), maxEvents), quit: make(chan struct{}), done: make(chan struct{}),
-		core: queue.New(cfg.Queue), journal: j, procs: map[queue.Run]agents.Process{},
+		core: queue.New(cfg.Queue), journal: j, procs: map[queue.Run]agentProcess{},
 		cancels: map[queue.Run]context.CancelFunc{}, watches: map[*watch]struct{}{},
 	}
 	kernel := kernelBoot()
@@ -227,8 +226,18 @@ func (e *Executor) apply(out []queue.Output) {
 }
 
 func (e *Executor) state() journal.State {
-	running := slices.AppendSeq(e.stuckProcesses(), maps.Values(e.procs))
-	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: running}
+	s := journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Origins: map[agents.Process]journal.Origin{}}
+	add := func(run queue.Run, a agentProcess) {
+		s.Running = append(s.Running, a.process)
+		s.Origins[a.process] = journal.Origin{Run: run, Changes: a.changes}
+	}
+	for _, a := range e.stuck {
+		add(0, a)
+	}
+	for run, a := range e.procs {
+		add(run, a)
+	}
+	return s
 }
 
 // afterJournalWrite is called after each write to the journal. It rewrites the journal if
@@ -299,8 +308,9 @@ func (e *Executor) buildRequest(s queue.Start) agents.Request {
 		Params: s.Op.Params, Env: []string{e.envMark(e.boot)},
 		Started: func(p agents.Process) {
 			e.post(func() {
-				e.procs[s.Run] = p
-				e.afterJournalWrite(e.journal.Started(s.Run, p))
+				changes := changedBy(s.Op)
+				e.procs[s.Run] = agentProcess{process: p, changes: changes}
+				e.afterJournalWrite(e.journal.StartedFor(journal.Origin{Run: s.Run, Changes: changes}, p))
 			})
 		},
 	}
@@ -308,10 +318,10 @@ func (e *Executor) buildRequest(s queue.Start) agents.Request {
 
 func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Duration) {
 	delete(e.cancels, s.Run)
-	p, started := e.procs[s.Run]
+	a, started := e.procs[s.Run]
 	delete(e.procs, s.Run)
 	if r.Stuck {
-		e.stuck = append(e.stuck, stuckAgent{process: p})
+		e.stuck = append(e.stuck, agentProcess{process: a.process, changes: changedBy(s.Op)})
 	} else if started {
 		e.afterJournalWrite(e.journal.Ended(s.Run))
 	}
@@ -324,7 +334,7 @@ func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Durat
 	res.Ran = took
 	var out []queue.Output
 	if r.Stuck {
-		out = e.abandon(s, res)
+		_, out = e.core.Abandon(e.cfg.Clock.Now(), s.Run, res)
 	} else {
 		out = e.core.Finished(e.cfg.Clock.Now(), s.Run, res)
 	}

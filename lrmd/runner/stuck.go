@@ -9,33 +9,31 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/lrmd/queue"
 )
 
 // stuckPoll is how often the executor checks whether unkillable agents have ended.
 const stuckPoll = time.Second
 
-// A stuckAgent is a process group that survived SIGKILL.
-type stuckAgent struct {
+// An agentProcess is the process group of an agent.
+type agentProcess struct {
 	process agents.Process // zero if unknown; the agent then never counts as exited
-	blocks  []string       // names of the blocked resources
+	changes []string       // the resources that are blocked if the agent survives SIGKILL
 }
 
-// abandon ends a run whose agent could not be killed. That agent must be the last element
-// of e.stuck.
-func (e *Executor) abandon(s queue.Start, res lrmd.Result) []queue.Output {
-	blocked, out := e.core.Abandon(e.cfg.Clock.Now(), s.Run, res)
-	if blocked {
-		e.stuck[len(e.stuck)-1].blocks = []string{s.Op.Resource}
+// changedBy returns the resources that an operation may change. It must agree with the queue, which
+// blocks the same resources when it abandons the operation.
+func changedBy(op lrmd.Op) []string {
+	if op.Action == "monitor" {
+		return nil
 	}
-	return out
+	return []string{op.Resource}
 }
 
 // blockLeftOver handles an unkillable agent left by the previous executor. It blocks the
 // resources that the agent may still change.
 func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
 	e.cfg.Log.Error("an agent of the previous executor cannot be killed", "pid", p.PID, "blocks", resources)
-	e.stuck = append(e.stuck, stuckAgent{process: p, blocks: resources})
+	e.stuck = append(e.stuck, agentProcess{process: p, changes: resources})
 	for _, name := range resources {
 		e.core.Block(e.cfg.Clock.Now(), name)
 	}
@@ -43,13 +41,13 @@ func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
 
 // reapStuck unblocks the resources whose unkillable agents have finally exited.
 func (e *Executor) reapStuck() {
-	var left []stuckAgent
+	var left []agentProcess
 	var free []string
 	for _, s := range e.stuck {
 		if s.process.PID == 0 || exec.GroupSurvives(s.process) {
 			left = append(left, s)
 		} else {
-			free = append(free, s.blocks...)
+			free = append(free, s.changes...)
 		}
 	}
 	e.stuck = left
@@ -59,12 +57,4 @@ func (e *Executor) reapStuck() {
 	if len(free) > 0 {
 		e.rewrite() // the journal has no record for the end of a block
 	}
-}
-
-func (e *Executor) stuckProcesses() []agents.Process {
-	var list []agents.Process
-	for _, s := range e.stuck {
-		list = append(list, s.process)
-	}
-	return list
 }
