@@ -30,8 +30,7 @@ type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// parseFilesystem parses the parameters of the Filesystem agent. It returns an error if they are
-// invalid. In that case, no start action can have mounted anything with these parameters. Even
+// parseFilesystem parses the parameters of the Filesystem agent and looks up the mount point. Even
 // after an error, the result's dir field is either valid or empty.
 func (c *Call) parseFilesystem() (filesystem, error) {
 	f := filesystem{
@@ -43,9 +42,9 @@ func (c *Call) parseFilesystem() (filesystem, error) {
 	if !filepath.IsAbs(dir) {
 		return f, fmt.Errorf("parameter directory: %q is not an absolute path", c.param("directory", ""))
 	}
-	// The mount table lists mount points with symbolic links resolved.
-	if real, err := filepath.EvalSymlinks(dir); err == nil {
-		dir = real
+	dir, err := resolveMountPoint(dir)
+	if err != nil {
+		return f, err
 	}
 	if dir == "/" {
 		return f, errors.New("parameter directory: cannot manage the root file system")
@@ -55,6 +54,15 @@ func (c *Call) parseFilesystem() (filesystem, error) {
 		return f, errors.New("parameter device is not set: give the block device, share or directory to mount")
 	}
 	return f, nil
+}
+
+// failFilesystem returns the exit code for an error of parseFilesystem. No start action can have
+// mounted anything with invalid parameters, but a failed lookup does not show that.
+func (c *Call) failFilesystem(err error) agents.ExitCode {
+	if errors.Is(err, errLookup) {
+		return c.fail(agents.GenericError, "%v", err)
+	}
+	return c.failNotConfigured("%v", err)
 }
 
 // normalizeDevice returns the device in the form that mount and fsck accept. It converts mount's
@@ -120,7 +128,7 @@ func (f filesystem) isReadOnly() bool {
 func filesystemValidate(_ context.Context, c *Call) agents.ExitCode {
 	f, err := c.parseFilesystem()
 	if err != nil {
-		return c.failNotConfigured("%v", err)
+		return c.failFilesystem(err)
 	}
 	instances, _ := c.intParam("CRM_meta_clone_max", 1)
 	if instances > 1 && !f.isShareable() && !f.isReadOnly() && !c.boolParam("force_clones", false) {
@@ -140,7 +148,7 @@ func filesystemValidate(_ context.Context, c *Call) agents.ExitCode {
 func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	f, err := c.parseFilesystem()
 	if err != nil {
-		return c.failNotConfigured("%v", err)
+		return c.failFilesystem(err)
 	}
 	list, err := readMounts()
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 	f, err := c.parseFilesystem()
 	if f.dir == "" {
-		return c.failNotConfigured("%v", err)
+		return c.failFilesystem(err)
 	}
 	list, err := readMounts()
 	if err != nil {

@@ -40,7 +40,7 @@ func (c *Call) stopTimeout() time.Duration {
 func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	f, err := c.parseFilesystem()
 	if f.dir == "" {
-		return c.failNotConfigured("%v", err)
+		return c.failFilesystem(err)
 	}
 	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {
@@ -62,16 +62,16 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	}
 }
 
-// unmountAll unmounts everything at and below the mount point. It also unmounts bind mounts of the
-// same files, because they would keep the disk busy. If umount fails, unmountAll stops and returns
-// umount's error message and the affected mount point.
+// unmountAll unmounts the file system and everything that is mounted on top of it. It also unmounts
+// bind mounts of the same files, because they would keep the disk busy. If umount fails, unmountAll
+// stops and returns umount's error message and the affected mount point.
 func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, err error) {
 	list, err := readMounts()
 	if err != nil {
 		return "", "", err
 	}
-	gone := mountsUnder(list, f.dir)
-	if m, mounted := mountAt(list, f.dir); mounted && !f.isBindMount() && m.isOnBlockDevice() {
+	gone := mountsOn(list, f.dir)
+	if m, mounted := mountAt(list, f.dir); mounted && !f.isBindMount() && m.holdsDisk() {
 		gone = append(bindMountsOf(list, m), gone...)
 	}
 	done := map[int]bool{}

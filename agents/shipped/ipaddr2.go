@@ -202,7 +202,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	if a.ip.Is6() && !a.noDAD {
 		if err := a.waitForDAD(ctx, link); err != nil {
-			_ = a.remove(link.Attrs().Index)
+			_ = c.removeAddress(a, link.Attrs().Index)
 			return c.fail(agents.GenericError, "%v", err)
 		}
 	}
@@ -328,7 +328,7 @@ func addressStop(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	for _, f := range found {
-		if err := a.remove(f.LinkIndex); err != nil {
+		if err := c.removeAddress(a, f.LinkIndex); err != nil {
 			return c.failSyscall(err, "remove "+a.ip.String())
 		}
 	}
@@ -336,8 +336,8 @@ func addressStop(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// remove removes the address from an interface.
-func (a address) remove(index int) error {
+// removeAddress removes the address from an interface.
+func (c *Call) removeAddress(a address, index int) error {
 	link, err := netlink.LinkByIndex(index)
 	if isNoSuchLink(err) {
 		return nil // the address disappeared with the interface
@@ -354,11 +354,27 @@ func (a address) remove(index int) error {
 		if !ok || ip.Unmap() != a.ip {
 			continue
 		}
+		if a.ip.Is4() && l.Flags&unix.IFA_F_SECONDARY == 0 {
+			c.promoteSecondaries(link.Attrs().Name)
+		}
 		if err := netlink.AddrDel(link, &netlink.Addr{IPNet: l.IPNet, Label: l.Label}); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
 			return err
 		}
 	}
 	return nil
+}
+
+// promoteSecondaries keeps the kernel from deleting the other IPv4 addresses of a network together
+// with the first one. The setting is not restored, because a concurrent stop may rely on it. An
+// error is only logged, because a failed stop would get the node fenced.
+func (c *Call) promoteSecondaries(nic string) {
+	file := filepath.Join("/proc/sys/net/ipv4/conf", nic, "promote_secondaries")
+	if readText(file) == "1" {
+		return
+	}
+	if err := os.WriteFile(file, []byte("1"), 0o644); err != nil {
+		c.log("other addresses of the same network may be removed from %s too: %v", nic, err)
+	}
 }
 
 // prepareLVS makes the changes that LVS load balancing needs before the address is added. A
@@ -379,7 +395,7 @@ func (c *Call) prepareLVS(ctx context.Context, a address) error {
 	if err != nil {
 		return err
 	}
-	if err := a.remove(found[0].LinkIndex); err != nil {
+	if err := c.removeAddress(a, found[0].LinkIndex); err != nil {
 		_ = os.Remove(note)
 		return err
 	}

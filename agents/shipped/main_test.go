@@ -10,6 +10,7 @@ import (
 	osexec "os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -62,6 +63,8 @@ func inNamespace(t *testing.T) bool {
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Errorf("the test failed in the new namespaces: %v\n%s", err, out)
+	} else if strings.Contains(string(out), "--- SKIP: "+t.Name()+" ") {
+		t.Skipf("%s", out)
 	} else if testing.Verbose() {
 		t.Logf("%s", out)
 	}

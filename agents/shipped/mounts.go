@@ -17,7 +17,7 @@ import (
 
 // A mount is an entry in the mount table.
 type mount struct {
-	id                  int
+	id, parent          int
 	device              string // major:minor of the file system
 	root                string // directory within the file system that is the root of the mount
 	dir, fstype, source string
@@ -35,6 +35,7 @@ func toMounts(infos []*mountinfo.Info) []mount {
 	for _, info := range infos {
 		list = append(list, mount{
 			id:      info.ID,
+			parent:  info.Parent,
 			device:  fmt.Sprintf("%d:%d", info.Major, info.Minor),
 			root:    info.Root,
 			dir:     info.Mountpoint,
@@ -69,7 +70,7 @@ func bindMountsOf(list []mount, m mount) []mount {
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
 	for _, v := range slices.Backward(after) {
 		if v.device == m.device && isUnder(v.root, m.root) && !isUnder(v.dir, m.dir) && v.dir != "/" {
-			found = append(found, mountsUnder(after, v.dir)...)
+			found = append(found, mountsOn(after, v.dir)...)
 		}
 	}
 	return found
@@ -85,6 +86,26 @@ func mountsUnder(list []mount, dir string) []mount {
 	}
 	return found
 }
+
+// mountsOn returns the mounts at dir and those on top of them, in unmount order. Other mounts below
+// dir are not included, because they are attached to a different file system.
+func mountsOn(list []mount, dir string) []mount {
+	under := mountsUnder(list, dir)
+	found := map[int]bool{}
+	for before := -1; len(found) > before; { // A moved mount can be older than its parent.
+		before = len(found)
+		for _, m := range under {
+			if m.dir == dir || found[m.parent] {
+				found[m.id] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(under, func(m mount) bool { return !found[m.id] })
+}
+
+// holdsDisk reports whether the file system keeps a disk open. The device file of a disconnected
+// disk is gone, but the mount table still shows the disk's major number. Btrfs always shows 0.
+func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m.isOnBlockDevice() }
 
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped
 // file, or their working or root directory.
