@@ -91,7 +91,11 @@ func (t *transitions) isWatchedAttr(attribute string) bool {
 func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	status, _ := strconv.Atoi(document.Get(o, "op-status"))
 	key, err := graph.ParseKey(document.Get(o, "transition-key"))
-	if status == -1 || (err != nil && document.Get(o, "transition-key") == "") {
+	if status == -1 {
+		t.noteSubmission(key)
+		return
+	}
+	if document.Get(o, "transition-key") == "" {
 		return
 	}
 	if err != nil {

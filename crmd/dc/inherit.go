@@ -157,3 +157,17 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	since = max(since, t.progress[f.action.OnNode])
 	return t.Now.Mono < since+longest+queueSlack
 }
+
+// noteSubmission handles a new or changed pending record. A node writes that record whenever it hands
+// the operation to its executor, which it does again if the executor has lost the first attempt.
+// Each attempt gets the whole timeout. The node limits the number of attempts.
+func (t *transitions) noteSubmission(key graph.Key) {
+	if t.run == nil {
+		return
+	}
+	for _, f := range t.run.flights { // at most one matches
+		if f.key == key && f.action.Kind == graph.RscOp {
+			t.noteProgress(f.action.OnNode)
+		}
+	}
+}

@@ -41,6 +41,8 @@ type machine struct {
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.
 	refusals map[string]error
+	// repeatsEndBy is the time by which all repeated operations must have a result.
+	repeatsEndBy time.Duration
 	// The answers map holds the callbacks for requests to the executor. The writes map holds the
 	// callbacks for CIB writes.
 	answers map[step.Token]func(err error, callID int)

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/crmd/step"
@@ -44,7 +45,11 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	l.Log(step.Warn, "the outcome of an operation is unknown: running it again", "why", res.ExitReason,
 		"resource", op.Resource, "action", op.Action, "key", r.key)
 	op.UserData = r.key
+	// The new pending record tells the DC that the timeout begins again, so record-pending does not apply.
+	op.Params = maps.Clone(op.Params)
+	delete(op.Params, "CRM_meta_record_pending")
 	l.recordPending(op)
+	l.repeatsEndBy = max(l.repeatsEndBy, l.resultDeadline(op))
 	key, _ := graph.ParseKey(r.key)
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, TargetRC: key.TargetRC, UUID: l.Cfg.NewID()}.String()
 	l.repeated[op.UserData] = r

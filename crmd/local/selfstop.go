@@ -36,11 +36,15 @@ type selfStop struct {
 
 type runningStep struct {
 	id       int // the action ID, or 0 if the operation is not in the graph
-	node     string
+	machine  *machine
 	resource string
 	action   string
-	until    time.Duration
+	until    time.Duration // the deadline of the first attempt
 }
+
+// deadline returns when the step counts as failed. An operation that the executor has lost gets its
+// whole timeout again.
+func (r runningStep) deadline() time.Duration { return max(r.until, r.machine.repeatsEndBy) }
 
 // stopAll begins to stop this node's resources.
 func (l *Node) stopAll() {
@@ -63,10 +67,10 @@ func (l *Node) endStep(key string, ok bool) {
 	switch {
 	case ok || r.action != "stop": // as in a recovery, a failed demotion does not block the stop
 		delete(s.open, r.id)
-	case r.node == l.name:
+	case r.machine == l.machine:
 		s.failed[r.resource], s.outdated = true, true
 	default:
-		s.failedGuests[r.node], s.outdated = true, true
+		s.failedGuests[r.machine.name], s.outdated = true, true
 	}
 }
 
@@ -83,7 +87,7 @@ func (l *Node) replanStops() {
 func (l *Node) stopNext() {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
-		if r := s.running[key]; l.Now.Mono >= r.until {
+		if r := s.running[key]; l.Now.Mono >= r.deadline() {
 			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
 			l.endStep(key, false)
 		}
@@ -211,13 +215,18 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
-	// Allow for the worst case, in which the executor runs all its other operations first.
+	s.running[op.UserData] = runningStep{id: id, machine: m, resource: op.Resource, action: op.Action, until: m.resultDeadline(op)}
+	m.invokeOp(op)
+}
+
+// resultDeadline returns when the result of an operation that is submitted now is overdue. It allows
+// for the worst case, in which the executor runs all its other operations first.
+func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
 	wait := op.StartDelay + op.Timeout + time.Second
-	for _, other := range m.unfinishedOps {
+	for _, other := range l.unfinishedOps {
 		wait += other.StartDelay + other.Timeout
 	}
-	s.running[op.UserData] = runningStep{id: id, node: m.name, resource: op.Resource, action: op.Action, until: l.Now.Mono + wait}
-	m.invokeOp(op)
+	return l.Now.Mono + wait
 }
 
 // setStopTimer sets the timer for the earliest deadline of the running operations. It does
@@ -225,9 +234,9 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 func (l *Node) setStopTimer() {
 	if l.alone {
 		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
-			return cmp.Compare(a.until, b.until)
+			return cmp.Compare(a.deadline(), b.deadline())
 		})
-		l.Emit(step.SetTimer{Name: timerAlone, At: first.until})
+		l.Emit(step.SetTimer{Name: timerAlone, At: first.deadline()})
 	}
 }
 
@@ -262,7 +271,7 @@ func (l *Node) continueSelfStop(res lrmd.Result) {
 // node's own stops.
 func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
-		if a.OfConnection() && r.node == a.Primitive.ID && l.Now.Mono < r.until {
+		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.deadline() {
 			return true // ending the connection would fail the operation inside the guest
 		}
 	}
