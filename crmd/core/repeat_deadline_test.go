@@ -4,6 +4,7 @@
 package core
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -23,5 +24,23 @@ func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
 			clear(c.failures)
 			c.runWithoutFencing(10 * time.Minute)
 		})
+	}
+}
+
+// A node that stops its resources without a DC waits for the repeated stop, and then stops the rest.
+func TestRepeatedStopGetsItsWholeTimeoutWithoutADC(t *testing.T) {
+	config := strings.Replace(slowR0("stop"), `<constraints>`, `<constraints><rsc_order id="o9" first="r2" then="r0"/>`, 1)
+	c := newCluster(t, 2, 3, preferNode(config, "node3", "r2")).bootAndSettle()
+	n := c.nodes[2]
+	c.slow["r0 stop"], c.slow["r2 stop"] = 7*time.Minute, time.Second
+	n.shutDownCutOff()
+	c.awaitAgent(n, "r0", "stop", time.Minute)
+	c.runFor(5 * time.Minute)
+	c.failures["r0 stop node3"] = 0 // The killed stop has had no effect.
+	n.lrm.restart()
+	clear(c.failures)
+	c.awaitAgent(n, "r2", "stop", 8*time.Minute)
+	if n.lrm.active["r0"] {
+		c.fatalf("r2 is stopped before r0")
 	}
 }

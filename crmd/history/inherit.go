@@ -48,6 +48,11 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		switch res.Op.Action {
 		case "promote", "demote":
 			inheritDigests(e, previous)
+		case "stop":
+			// If no demotion has succeeded, only the success of the stop ends the promoted role.
+			if MayBePromoted(previous) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK) {
+				document.Set(e, status.RoleAttr, status.RolePromoted.String())
+			}
 		case "reload", "reload-agent":
 			if showsPromoted(previous) {
 				document.Set(e, status.RoleAttr, status.RolePromoted.String())

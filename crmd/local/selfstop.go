@@ -21,18 +21,22 @@ import (
 
 // A selfStop tracks the progress of a node that stops its resources without a DC. The node first
 // executes a transition graph from the scheduler. It then stops any remaining resources in reverse
-// start order. After a failed stop, the node runs the scheduler again. The new graph omits the
-// stops that would violate a mandatory ordering constraint.
+// start order. After a failed stop or demotion, the node runs the scheduler again. The new graph
+// omits or delays the stops that would violate a mandatory ordering constraint.
 type selfStop struct {
-	waiting      []*graph.Synapse       // synapses that have not been fired
-	open         map[int]bool           // IDs of the unfinished actions and of the failed stops
-	running      map[string]runningStep // by transition key
-	tried        map[string]bool        // resources whose stop was ordered
-	failed       map[string]bool        // resources whose stop failed
-	failedGuests map[string]bool        // guest nodes in which a stop failed
-	held         map[string]bool        // resources whose stop the scheduler has blocked; only a graph may stop them
-	outdated     bool                   // a stop has failed since the graph was computed
+	waiting      []*graph.Synapse        // synapses that have not been fired
+	open         map[int]bool            // IDs of the unfinished actions and of the failed stops and demotions
+	running      map[string]runningStep  // by transition key
+	tried        map[string]bool         // resources whose stop was ordered
+	failed       map[string]bool         // resources whose stop failed
+	failedGuests map[string]bool         // guest nodes in which a stop failed
+	held         map[string]bool         // resources whose stop the scheduler has blocked; only a graph may stop them
+	notDemoted   map[placedResource]bool // instances whose demotion failed
+	outdated     bool                    // a stop or demotion has failed since the graph was computed
 }
+
+// A placedResource is a resource on this node or on one of its guests.
+type placedResource struct{ node, resource string }
 
 type runningStep struct {
 	id       int // the action ID, or 0 if the operation is not in the graph
@@ -54,6 +58,7 @@ func (l *Node) stopAll() {
 	if len(s.running) == 0 {
 		s.running = map[string]runningStep{}
 		s.failed, s.failedGuests, s.held = map[string]bool{}, map[string]bool{}, map[string]bool{}
+		s.notDemoted = map[placedResource]bool{}
 		l.planStops()
 	}
 	l.stopNext()
@@ -65,8 +70,10 @@ func (l *Node) endStep(key string, ok bool) {
 	r := s.running[key]
 	delete(s.running, key)
 	switch {
-	case ok || r.action != "stop": // as in a recovery, a failed demotion does not block the stop
+	case ok || r.action == "notify":
 		delete(s.open, r.id)
+	case r.action == "demote":
+		s.notDemoted[placedResource{r.machine.name, r.resource}], s.outdated = true, true
 	case r.machine == l.machine:
 		s.failed[r.resource], s.outdated = true, true
 	default:
@@ -74,7 +81,7 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops replaces a graph that a failed stop has blocked.
+// replanStops replaces a graph that a failed stop or demotion has blocked.
 func (l *Node) replanStops() {
 	for _, id := range l.waitingStops() {
 		l.selfStop.held[id] = true

@@ -81,10 +81,11 @@ func (l *Node) describeForStop(m *machine) selfstop.Node {
 	n := selfstop.Node{UUID: m.uuid, Name: m.name}
 	for _, r := range m.possiblyActive() {
 		n.Active = append(n.Active, selfstop.Resource{
-			ID:         r.ID,
-			Agent:      r.Agent,
-			Promoted:   history.MayBePromoted(r.Last()),
-			StopFailed: m == l.machine && l.isStopBlocked(r),
+			ID:           r.ID,
+			Agent:        r.Agent,
+			Promoted:     history.MayBePromoted(r.Last()),
+			SkipDemotion: l.selfStop.notDemoted[placedResource{m.name, r.ID}] || document.Get(r.Last(), "operation") == "stop",
+			StopFailed:   m == l.machine && l.isStopBlocked(r),
 		})
 	}
 	return n

@@ -76,3 +76,62 @@ func (r *rsc) primitives() []*rsc {
 	}
 	return list
 }
+
+// awaitStopsAfterFailedDemotions makes everything that is ordered after an instance's demotion wait
+// for the instance's stop if the demotion has failed. Only the stop can then end the promoted role.
+//
+// Pacemaker treats the instance as demoted. For compatibility, this step is skipped for a CIB that
+// comes from Pacemaker.
+func (s *scheduler) awaitStopsAfterFailedDemotions() {
+	for _, stop := range s.actions {
+		if !stop.replacesDemotion() || !s.c.IsRunByQuorate() {
+			continue
+		}
+		for _, o := range s.orderings {
+			for _, then := range o.actionsAfterDemotionOf(stop.rsc) {
+				// Other constraints may require the opposite order, as in "start B, then start A, then
+				// promote B". Waiting would then block the recovery forever.
+				s.walk++
+				if !s.comesAfter(stop, then) {
+					order(stop, then, o.rel&(relOrdered|relThenImpliesFirst))
+					s.update(then)
+				}
+			}
+		}
+	}
+}
+
+// replacesDemotion reports whether an action is the required or blocked stop of an instance whose
+// demotion has failed. With on-fail=ignore, the stop is neither.
+func (a *action) replacesDemotion() bool {
+	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
+}
+
+// actionsAfterDemotionOf returns the actions outside an instance's clone or bundle that the
+// ordering puts after the demotion of that instance.
+func (o *ordering) actionsAfterDemotionOf(instance *rsc) []*action {
+	if o.first == nil || o.first != instance && !instance.hasAncestor(o.first) || !o.rel.is(relOrdered) {
+		return nil
+	}
+	switch task := taskOf(o.firstAction, o.firstKey); {
+	case task != taskDemote && task != taskDemoted, o.then != nil && o.then.Top(true) == instance.Top(true):
+		return nil
+	case o.thenAction != nil:
+		return []*action{o.thenAction}
+	case o.then != nil:
+		return o.then.findByTask(o.thenKey)
+	}
+	return nil
+}
+
+// comesAfter reports whether an action directly or indirectly waits for another one in the graph.
+// Unlike [scheduler.waitsFor], it follows migrations too. The caller has to increment s.walk first.
+func (s *scheduler) comesAfter(a, other *action) bool {
+	if a == other || a.walk == s.walk {
+		return a == other
+	}
+	a.walk = s.walk
+	return slices.ContainsFunc(a.before, func(in *orderingEdge) bool {
+		return in.rel != 0 && in.action.belongsInGraph() && s.comesAfter(in.action, other)
+	})
+}

@@ -89,6 +89,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.connectBeforeUnfencing,
 		s.awaitDemotionsOnPendingNodes,
 		s.applyOrderings,
+		s.awaitStopsAfterFailedDemotions,
 		s.awaitPendingStarts,
 		s.probeBeforeDisconnecting,
 		s.probeBeforePromoting,

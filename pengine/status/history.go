@@ -94,6 +94,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	for _, op := range ops {
 		c.unpackOp(r, n, op, &lastFailure, &onFail)
 	}
+	if r.Role > RoleStarted && showsFailedDemotion(ops) {
+		r.Set(DemoteFailed)
+	}
 	start, stop := findLastStartAndStop(ops)
 	c.recordRecurringOps(n, r, start, stop, ops)
 	c.applyState(r, n, onFail)
@@ -102,6 +105,23 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	}
 	r.Role = max(r.Role, saved)
 	return r
+}
+
+// showsFailedDemotion reports whether a sorted history ends with a failed demotion, or with an
+// unfinished or failed stop that has taken the place of the demotion.
+func showsFailedDemotion(ops []*etree.Element) bool {
+	for _, op := range slices.Backward(ops) {
+		switch document.Get(op, "operation") {
+		case "demote":
+			return !slices.Contains([]ExitCode{ExitOK, ExitNotRunning}, ExitCode(intAttr(op, "rc-code", 0))) &&
+				ExecStatus(intAttr(op, "op-status", 0)) != ExecPending
+		case "stop":
+			return Annotation(op, RoleAttr) == RolePromoted.String()
+		case "start", "promote":
+			return false
+		}
+	}
+	return false
 }
 
 // SortOps sorts history entries from oldest to newest.

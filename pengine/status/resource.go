@@ -53,6 +53,7 @@ const (
 	ReplicaContainer // the container of a bundle's replica
 	DemotePending
 	ConnectFailed // a connection whose start has failed on some node
+	DemoteFailed  // the instance could not be demoted, so it may be promoted until it has stopped
 )
 
 // MultipleActive defines how to recover a resource that is active on more than one node.

@@ -24,6 +24,9 @@ type Resource struct {
 	ID       string
 	Agent    lrmd.Agent
 	Promoted bool
+	// SkipDemotion is set if a promoted resource has to be stopped without a demotion, because the
+	// demotion has failed. Resources that must stop after the demotion wait for the stop instead.
+	SkipDemotion bool
 	// StopFailed is set if the resource's stop has just failed. Resources that must stop after it keep
 	// running.
 	StopFailed bool
@@ -99,13 +102,18 @@ func (n Node) buildHistory() *etree.Element {
 	for i, r := range n.Active {
 		op := lrmd.Op{Resource: r.ID, Agent: r.Agent, Action: "start", UserData: graph.Key{UUID: "self-stop"}.String()}
 		res := lrmd.Result{Op: op, CallID: i + 1}
-		switch {
-		case r.StopFailed:
-			res.Op.Action, res.ExitCode = "stop", outcome.GenericError
-		case r.Promoted:
+		if r.Promoted {
 			res.Op.Action = "promote"
 		}
 		records.Add(res, history.OriginRefresh, nil)
+		op.Action = "stop"
+		switch {
+		case r.StopFailed:
+			records.Add(lrmd.Result{Op: op, CallID: i + 2, ExitCode: outcome.GenericError}, history.OriginRefresh, nil)
+		case r.Promoted && r.SkipDemotion:
+			// The record of a failed demotion would bring in its on-fail policy, which may forbid the stop.
+			records.Add(history.Pending(op, time.Time{}), history.OriginRefresh, nil)
+		}
 	}
 	return records.LRM()
 }

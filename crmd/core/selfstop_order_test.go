@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// shutDownCutOff shuts down a node that has lost its messaging daemon and so has no DC.
+func (n *simNode) shutDownCutOff() {
+	n.inGroup, n.noBus = false, true
+	n.handleEvent(step.GroupLost{})
+	n.c.after(0, n.shutDown)
+}
+
+// The constraint is "start r2, then promote dbs". If the demotion fails, the instance is promoted
+// until it has stopped, so r2 has to wait for that stop.
+func TestFailedDemotionKeepsThePrerequisiteRunning(t *testing.T) {
+	for name, shutDown := range map[string]func(*simNode){"with a DC": (*simNode).shutDown, "without a DC": (*simNode).shutDownCutOff} {
+		t.Run(name, func(t *testing.T) {
+			config := strings.Replace(withPromotable(fencedConfig(), ""), `<constraints/>`, `<constraints>
+				<rsc_order id="o9" first="r2" first-action="start" then="dbs" then-action="promote"/>
+				<rsc_location id="l9" rsc="dbs" role="Promoted" node="node3" score="1000"/></constraints>`, 1)
+			c := newCluster(t, 8, 3, preferNode(config, "node3", "r2")).bootAndSettle()
+			c.runFor(30 * time.Second)
+			n := c.nodes[2]
+			if !n.lrm.promoted[cloned] || !n.lrm.active["r2"] {
+				c.fatalf("node3 does not run r2 and the promoted instance")
+			}
+			c.failures["db demote node3"] = 1
+			c.slow["db stop"], c.slow["r2 stop"] = 10*time.Second, time.Second
+			shutDown(n)
+			c.awaitAgent(n, "r2", "stop", time.Minute)
+			if n.lrm.promoted[cloned] {
+				c.fatalf("r2 is stopped while db is promoted")
+			}
+		})
+	}
+}
