@@ -27,7 +27,13 @@ func (l *Node) isConnected() bool { return l.Member != (messaging.MemberID{}) &&
 func (l *Node) hasQuorum() bool { return l.isConnected() && l.Quorum.Quorate }
 
 func (l *Node) anyActive() bool {
-	return len(l.possiblyActive()) > 0 || l.hasStrays()
+	return len(l.possiblyActive()) > 0 || l.hasStrays() || l.awaitsMigration()
+}
+
+// awaitsMigration reports whether a resource may arrive from another node. Without fencing, the record of a
+// migration can outlive its source, and nothing could be done about the resource anyway.
+func (l *Node) awaitsMigration() bool {
+	return l.Root != nil && l.Options.Bool("stonith-enabled") && l.IsMigrationTarget(l.uuid)
 }
 
 // leavesResources reports whether resources may stay active if the controller exits now.

@@ -175,7 +175,7 @@ func (l *Node) hasDetached(n *peer.Node) bool {
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
 	switch version := l.Speakers.NewestOf(n.Member); {
-	case l.hasDetached(n) && l.Runs(n.UUID()):
+	case l.hasDetached(n) && l.Runs(n.UUID()), (l.hasDetached(n) || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID()):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
 		// It is safe to set the self-fencing record of an absent node that runs nothing, because

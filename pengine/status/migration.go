@@ -174,6 +174,30 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
+// fenceAbsentTarget fences a cluster node that has left although a migration may have brought a
+// resource to it. The node cannot know about that resource, so its clean exit proves nothing. A node
+// that has been fenced since has no history.
+func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
+	if target == nil || target.Remote || target.Online || target.Maintenance || !r.Is(Managed) || !c.Options.FencingEnabled {
+		return
+	}
+	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", target.Name), "lrm") != nil {
+		c.FenceNode(target, r.ID+" may have migrated there", false)
+	}
+}
+
+// fenceUnprobedTargets fences the absent targets of migrations whose source has lost its history.
+func (c *Cluster) fenceUnprobedTargets() {
+	for state := range document.Children(c.statusXML, "node_state") {
+		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
+			id, target, _ := strings.Cut(pair, "=")
+			if r := c.FindResource(StripInstance(id), MatchBasename); r != nil {
+				c.fenceAbsentTarget(r, c.FindNode(target))
+			}
+		}
+	}
+}
+
 // handlePendingMigrateTo handles a pending migrate_to, during which the resource may become
 // active on the target at any time.
 func (h *entry) handlePendingMigrateTo() {
@@ -221,6 +245,9 @@ func (h *entry) handleMigrateToSuccess() {
 	if !targetNewer && h.isUnreadRemote(t) && (!sourceNewer || !h.isUnknownOn(target)) {
 		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{r, t})
 	}
+	if !targetNewer && (!sourceNewer || !h.isUnknownOn(target)) && h.isRecordedByQuorate() {
+		c.fenceAbsentTarget(r, t)
+	}
 	activeOnTarget := !targetNewer && t != nil && t.Online
 	if status != ExecPending {
 		if activeOnTarget {
@@ -254,13 +281,18 @@ func (h *entry) handleMigrateToFailure() {
 	r := h.r
 	r.Role = RoleStarted
 	from := h.findMigrateFrom(source, target, ExitOK)
-	if !h.isUnknownOn(target) && !h.hasTargetActed(source, target, from) {
-		if t := h.c.FindNode(target); t != nil && t.Online {
+	t, known := h.c.FindNode(target), !h.isUnknownOn(target)
+	sourceNewer, targetNewer := h.changedAfter(source, h.xml), h.hasTargetActed(source, target, from)
+	if !targetNewer && (!sourceNewer || known) && h.isRecordedByQuorate() {
+		h.c.fenceAbsentTarget(r, t)
+	}
+	if known && !targetNewer {
+		if t != nil && t.Online {
 			h.c.addRunning(r, t, false)
 		} else if h.isUnreadRemote(t) {
 			h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{r, t})
 		}
-	} else if !h.changedAfter(source, h.xml) {
+	} else if !sourceNewer {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
 	}
 }

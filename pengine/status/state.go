@@ -51,6 +51,7 @@ func (c *Cluster) unpackStatus() {
 		}
 	}
 	c.stopOnMigrationTargets()
+	c.fenceUnprobedTargets()
 }
 
 // Ticket returns the ticket with the given ID. If there is none, it creates one that is not
