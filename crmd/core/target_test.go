@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A node leaves just before the record of a migration to it reaches the CIB. It has disarmed its watchdog,
+// so the other nodes must not rely on that watchdog.
+func TestWatchdogDoesNotFenceAMigrationTargetThatHasLeft(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.pinToNode3()
+	c.requestShutdown(1)
+	c.runFor(5 * time.Second)
+	c.modify("status", `<node_state id="3"><lrm id="3"><lrm_resources><lrm_resource id="r0">
+		<lrm_rsc_op id="r0_migrate_to_0" operation="migrate_to" operation_key="r0_migrate_to_0" interval="0" on_node="node3"
+			call-id="999" rc-code="0" op-status="0" op-sequence="999" migrate_source="node3" migrate_target="node2"
+			transition-key="1:1:0:00000001-0000-4000-8000-000000000000"/>
+		</lrm_resource></lrm_resources></lrm></node_state>`)
+	c.runFor(time.Minute)
+	if document.Child(document.ByID(c.dc().root, "node_state", "2"), "lrm") == nil {
+		c.fatalf("node2 counts as fenced")
+	}
+	if on := c.runningOn("r0"); on != "" {
+		c.fatalf("r0 was started on %s, although it may run on node2", on)
+	}
+}
