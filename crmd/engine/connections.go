@@ -233,7 +233,7 @@ func (e *Engine) runWriter(ctx context.Context) {
 				}
 				return
 			}
-			if outcome == cib.OutcomeMade {
+			if outcome == cib.OutcomeMade && !isDurable(eff) { // only a nil error proves that a write is stored
 				err = nil
 			}
 			last.ended = e.cfg.Clock.Now()
