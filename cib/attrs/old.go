@@ -138,3 +138,21 @@ func (t *Table) value(root *etree.Element, k Key) string {
 	}
 	return ""
 }
+
+// AsOlderRelease converts a request from [Table.Writes] to the form in which older releases apply
+// it. They delete the first nvpair with a matching ID and name, whichever node it belongs to.
+func AsOlderRelease(req cib.Request) cib.Request {
+	if req.Op != cib.OpDeleteAttrs {
+		return req
+	}
+	byNode, err := document.Parse(req.Data)
+	if err != nil {
+		return req
+	}
+	flat := document.New("status")
+	for nv := range document.All(byNode, "nvpair") {
+		flat.AddChild(document.Clone(nv))
+	}
+	req.Op, req.Data = cib.OpDelete, document.Compact(flat)
+	return req
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -113,6 +114,38 @@ func (p Place) find(root *etree.Element, unconditionalOnly bool) (found []*etree
 		}
 	}
 	return found, in
+}
+
+// Deletion returns a request that deletes all nvpairs that match p. The request does not depend on
+// the caller's copy of the document, which may be outdated.
+func (p Place) Deletion() cib.Request {
+	section, owner := string(p.Scope), ""
+	switch p.Scope {
+	case ScopeNodes, ScopeUtilization:
+		section, owner = "nodes", "/node[@id="+literal(p.NodeID)+"]"
+	case ScopeStatus:
+		owner = "/node_state[@id=" + literal(p.NodeID) + "]/transient_attributes"
+	}
+	tags, _ := document.SectionPath(section)
+	path := "/cib/" + strings.Join(tags, "/") + owner + "/" + p.setTag() + predicate("id", p.Set) +
+		"/nvpair" + predicate("id", p.ID) + predicate("name", p.Name)
+	return cib.Request{Op: cib.OpDeleteAll, Section: section, XPath: path}
+}
+
+// predicate returns an XPath predicate that requires an attribute to have a value, or "" if the value is empty.
+func predicate(name, value string) string {
+	if value == "" {
+		return ""
+	}
+	return "[@" + name + "=" + literal(value) + "]"
+}
+
+// literal quotes a string for XPath, which has no escape sequences.
+func literal(s string) string {
+	if !strings.Contains(s, "'") {
+		return "'" + s + "'"
+	}
+	return "concat('" + strings.ReplaceAll(s, "'", `',"'",'`) + "')"
 }
 
 // setID returns the ID for a newly created set.

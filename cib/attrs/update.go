@@ -231,7 +231,8 @@ func (t *Table) Due() []Entry {
 }
 
 // Writes returns the CIB requests that write table entries to the document: one request
-// for all new values and one for all deletions.
+// for all new values and one for all deletions. Both name the node of each attribute, because
+// the IDs of sets and nvpairs are not unique in the status section.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	t.init()
 	w := writeBuilder{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}
@@ -242,7 +243,11 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 			continue
 		}
 		for _, nv := range index.pairs(e.Name) {
-			document.Add(w.gone, "nvpair", "id", document.ID(nv), "name", e.Name)
+			state := document.ChildWith(w.gone, "node_state", "id", e.NodeID)
+			if state == nil {
+				state = document.Add(w.gone, "node_state", "id", e.NodeID)
+			}
+			document.Add(state, "nvpair", "id", document.ID(nv), "name", e.Name)
 		}
 	}
 	var reqs []cib.Request
@@ -257,7 +262,7 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	}
 	if len(w.gone.Child) > 0 {
 		reqs = append(reqs, cib.Request{
-			Op:      cib.OpDelete,
+			Op:      cib.OpDeleteAttrs,
 			Section: "status",
 			Data:    document.Compact(w.gone),
 			Client:  "attrd",

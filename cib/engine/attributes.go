@@ -85,12 +85,22 @@ func (e *Engine) lookupNodeID(ctx context.Context, name string) string {
 // setPermanentAttr applies an update of permanent node attributes, which are stored in the nodes
 // section. It uses a single write, even if a pattern matches several attributes.
 func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID string) error {
-	root := e.current.Load().root
 	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: nodeID, NodeName: up.Node, Set: up.Set, Name: up.Name}
 	if up.Utilization {
 		place.Scope = attrs.ScopeUtilization
 	}
-	names := []string{up.Name}
+	if up.Pattern {
+		// The pattern is matched against the local copy, so wait until that copy is up to date.
+		if _, err := e.Do(ctx, cib.Request{Op: cib.OpSync, Client: "attrd"}); err != nil {
+			return err
+		}
+	} else if up.Delete && up.Name != "" {
+		req := place.Deletion()
+		req.User, req.Groups, req.Client, req.ID = up.User, up.Groups, "attrd", up.ID
+		_, err := e.Do(ctx, req)
+		return err
+	}
+	root, names := e.current.Load().root, []string{up.Name}
 	if up.Pattern {
 		var err error
 		if names, err = matchingNames(root, place, up.Name); err != nil {

@@ -345,15 +345,31 @@ func (w *writer) delete() error {
 	if document.Section(w.root, w.req.Section) == nil {
 		return nil
 	}
-	parent := w.section()
-	for _, item := range w.items(in) {
+	w.deleteBelow(w.section(), w.items(in))
+	return nil
+}
+
+// deleteAttrs deletes nvpairs from the transient attributes of the nodes that the request names.
+func (w *writer) deleteAttrs() error {
+	for want := range document.Children(w.data, "node_state") {
+		status := document.Child(w.root, "status")
+		state := document.ChildWith(status, "node_state", "id", document.ID(want))
+		if sets := document.Child(state, "transient_attributes"); sets != nil {
+			w.deleteBelow(document.Trail{w.root, status, state, sets}, want.ChildElements())
+		}
+	}
+	return nil
+}
+
+// deleteBelow deletes the first match of each item among the descendants of the trail's last element.
+func (w *writer) deleteBelow(parent document.Trail, items []*etree.Element) {
+	for _, item := range items {
 		fits := withSameTag(item, matchesAttrs)
 		if found := parent.Search(func(e *etree.Element) bool { return e != parent.End() && fits(e) }); found != nil {
 			w.remove(found)
 			parent[len(parent)-1] = w.draft.Now(parent.End())
 		}
 	}
-	return nil
 }
 
 // remove deletes the element at the end of a trail. The element must not be the root.

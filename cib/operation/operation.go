@@ -127,6 +127,8 @@ func (w *writer) run() error {
 		return w.replace()
 	case cib.OpDelete:
 		return w.delete()
+	case cib.OpDeleteAttrs:
+		return w.deleteAttrs()
 	case cib.OpDeleteAll:
 		return w.refuse(cib.CodeUsage, "Deleting all matches needs an XPath")
 	case cib.OpErase:

@@ -210,6 +210,9 @@ func (c *Core) applyLegacyUpdate(from messaging.MemberID, up attrs.Update) error
 func (c *Core) applyAttrWrites(reqs []cib.Request, user string) error {
 	var first error
 	for _, req := range reqs {
+		if !c.hasTerms() {
+			req = attrs.AsOlderRelease(req)
+		}
 		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < versionACLChecks}
 		out, err := c.write(req, meta)
 		if out.Config {

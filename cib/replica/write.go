@@ -6,6 +6,7 @@ package replica
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"sync"
@@ -38,6 +39,9 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (operation.Outcome, e
 // executeWrite applies a client's write, updates the record, and stores the result if necessary.
 func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, effect, error) {
 	old, req := c.root, cib.Request(*m.Req)
+	if req.Op == cib.OpDeleteAttrs { // older releases refuse it, and all members must decide alike
+		return cib.Result{}, needsStorage, &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf("Operation %q is not supported", req.Op)}
+	}
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:

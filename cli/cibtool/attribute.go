@@ -177,6 +177,11 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return operationError("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
+	if f.pattern != "" && f.scope != "status" && (f.remove || f.isUpdate()) {
+		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
+			return operationError("crm_attribute", err)
+		}
+	}
 	root, place, err := f.fetchCIB(ctx, io, store)
 	if err != nil {
 		return err
@@ -423,22 +428,26 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		}
 		return nil
 	}
+	remove := func(p attrs.Place, known ...*etree.Element) error {
+		req := p.Deletion()
+		req.Client = "crm_attribute"
+		if _, err := store.Do(ctx, req); err != nil {
+			return operationError("crm_attribute", err)
+		}
+		f.printDeleted(io, known)
+		return nil
+	}
 	if f.pattern == "" {
 		if err := f.checkUnambiguous(pairs); err != nil {
 			return err
 		}
+		return remove(place, pairs...) // even if nothing matches, because the local copy may be outdated
 	}
 	for _, nv := range pairs {
-		_, err := store.Do(ctx, cib.Request{
-			Op:      cib.OpDelete,
-			Section: f.scope,
-			Data:    document.Compact(document.New("nvpair", "id", document.ID(nv), "name", document.Get(nv, "name"))),
-			Client:  "crm_attribute",
-		})
-		if err != nil {
-			return operationError("crm_attribute", err)
+		place.ID, place.Name = document.ID(nv), document.Get(nv, "name")
+		if err := remove(place, nv); err != nil {
+			return err
 		}
-		f.printDeleted(io, []*etree.Element{nv})
 	}
 	return nil
 }

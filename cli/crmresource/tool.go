@@ -41,6 +41,8 @@ type verb struct {
 	// anyInstance is true if it does not matter which clone instance the command acts on. The user
 	// may then write "db" instead of "db:0", even for a globally unique clone.
 	anyInstance bool
+	// mayFindNothing is set if the command deletes what it finds, and succeeds if it finds nothing.
+	mayFindNothing bool
 }
 
 // An invocation is one run of crm_resource.
@@ -97,7 +99,7 @@ var verbs = map[string]verb{
 	"query-xml-raw":         {run: (*invocation).queryXML, needRsc: true, anyInstance: true},
 	"get-parameter":         {run: (*invocation).getParameter, needRsc: true, anyInstance: true},
 	"set-parameter":         {run: (*invocation).setParameter, needRsc: true, anyInstance: true},
-	"delete-parameter":      {run: (*invocation).deleteParameter, needRsc: true, anyInstance: true},
+	"delete-parameter":      {run: (*invocation).deleteParameter, needRsc: true, mayFindNothing: true, anyInstance: true},
 	"get-property":          {run: (*invocation).getProperty, needRsc: true},
 	"set-property":          {run: (*invocation).setProperty, needRsc: true},
 	"locate":                {run: (*invocation).locate, needRsc: true},
@@ -110,7 +112,7 @@ var verbs = map[string]verb{
 	"refresh":               {run: (*invocation).cleanup},
 	"move":                  {run: (*invocation).move, needRsc: true, rejectsInstance: true},
 	"ban":                   {run: (*invocation).ban, needRsc: true, rejectsInstance: true},
-	"clear":                 {run: (*invocation).clear, needRsc: true, rejectsInstance: true},
+	"clear":                 {run: (*invocation).clear, needRsc: true, mayFindNothing: true, rejectsInstance: true},
 	"delete":                {run: (*invocation).deleteResource, needRsc: true, rejectsInstance: true},
 	"fail":                  {run: (*invocation).injectFailure, needRsc: true},
 	"restart":               {run: (*invocation).restart, needRsc: true, rejectsInstance: true},
@@ -283,10 +285,14 @@ func (k *invocation) do(v verb) error {
 	if v.needsNoCIB {
 		return v.run(k)
 	}
-	if err := k.load(); err != nil {
-		return err
+	var err error
+	if k.store, err = cibsource.Open(k.io); err != nil {
+		return cibError(err)
 	}
 	defer func() { _ = k.store.Close() }()
+	if err := k.loadFor(v); err != nil {
+		return err
+	}
 	if k.o.resource != "" {
 		if k.r = k.find(k.o.resource); k.r == nil && v.anyInstance {
 			k.r = k.c.FindResource(k.o.resource, status.MatchBasename)
@@ -318,6 +324,16 @@ func (k *invocation) find(id string) *status.Resource {
 		return r
 	}
 	return k.c.FindResource(id, status.MatchAnonBasename)
+}
+
+// loadFor reads the CIB for a command.
+func (k *invocation) loadFor(v verb) error {
+	if v.mayFindNothing {
+		if err := cibsource.Sync(k.ctx, k.store, "crm_resource"); err != nil {
+			return cibError(err)
+		}
+	}
+	return k.load()
 }
 
 // load reads the CIB and unpacks it.

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package attrs
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The nvpairs of both nodes have the same ID.
+func TestDeletionAffectsOnlyItsPlace(t *testing.T) {
+	for _, name := range []string{"link", "it's", `'both" kinds'`} {
+		root := document.Empty("")
+		first := Place{Scope: ScopeStatus, NodeID: "1", NodeName: "node1", Set: "net", ID: "same", Name: name}
+		second := first
+		second.NodeID, second.NodeName = "2", "node2"
+		for _, p := range []Place{first, second} {
+			section, data := p.Update(root, "1")
+			root = applyAll(t, root, []cib.Request{{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data)}})
+		}
+		root = applyAll(t, root, []cib.Request{second.Deletion()})
+		if a, b := len(Find(root, first)), len(Find(root, second)); a != 1 || b != 0 {
+			t.Errorf("%s: node 1 has %d nvpairs and node 2 has %d, want 1 and 0", name, a, b)
+		}
+	}
+}
+
+// Older releases find an nvpair by its ID and name alone. A group that includes one must do the same.
+func TestDeletionForOlderReleaseNamesNoNode(t *testing.T) {
+	got := AsOlderRelease(cib.Request{
+		Op: cib.OpDeleteAttrs, Section: "status",
+		Data: []byte(`<status><node_state id="1"><nvpair id="a" name="x"/></node_state><node_state id="2"><nvpair id="b" name="y"/></node_state></status>`),
+	})
+	if want := `<status><nvpair id="a" name="x"/><nvpair id="b" name="y"/></status>`; got.Op != cib.OpDelete || string(got.Data) != want {
+		t.Errorf("got %s of %s", got.Op, got.Data)
+	}
+}
