@@ -118,7 +118,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 		o.applied, o.pos, o.result, o.err = true, c.applied, res, err
 		if durable {
 			o.effect, o.persist, o.quorate = eff, c.persisted, c.hadQuorum && c.hasTerms()
-			o.unconfirmed = c.hasTerms() && !c.isDecided(c.standingOf(c.self))
+			o.unconfirmed = c.hasTerms() && !c.writesInTerm(c.self) && c.standingOf(c.self) != standingNone
 		}
 		c.waits = append(c.waits, o)
 	}

@@ -364,7 +364,7 @@ func (c *Core) onGroupLost() {
 	c.splitAt, c.position = operation.VersionOf(c.root), position{}
 	c.noteSeparation(c.continuing)
 	c.leaveTerm()
-	c.ring, c.ringID = nil, messaging.RingID{}
+	c.ring, c.ringID, c.fresh = nil, messaging.RingID{}, freshness{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
 	c.lineage, c.tag, c.continuing = "", "", nil
 	c.sync, c.negotiated = syncState{}, negotiation{}
@@ -395,6 +395,9 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	if len(c.continuing) < len(together) {
 		c.noteSeparation(together)
 		c.leaveTerm() // the members that left may have continued without this one
+	}
+	if slices.ContainsFunc(ch.Left, func(l messaging.MemberChange) bool { return l.Reason == messaging.ReasonNodeDown }) {
+		c.fresh.upToDate = false
 	}
 	c.forgetDeparted(ch.Left)
 	if c.mode == ModeRefused && c.negotiated.refused != nil {

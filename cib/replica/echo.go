@@ -261,12 +261,13 @@ func (c *Core) requireNewStamps() {
 }
 
 // requestConfirmation asks the members to give the waiting writes a [stamp] and to store them. This
-// is needed for writes that were applied before the group knew whether it had quorum.
+// is needed for writes that were applied with quorum but outside a [term], or before the group knew
+// whether it had quorum.
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
 	}
-	m := message{Kind: kindConfirm, Tag: c.tag}
+	m := message{Kind: kindConfirm, Tag: c.tag, UpToDate: c.fresh.upToDate}
 	for _, o := range c.waits {
 		if o.unconfirmed {
 			c.confirming = true
@@ -286,8 +287,10 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
-	if !c.isDecided(c.standingOf(from)) {
-		return // the sender asks again once the group knows whether it has quorum
+	s := c.standingOf(from)
+	if !c.isDecided(s) || s == standingWeak && !m.UpToDate {
+		c.requestConfirmation() // the sender asks again as soon as it may acknowledge writes
+		return
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
@@ -296,6 +299,9 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 		c.stampWrite(from) // this counts the change again: the other side of a split may have counted another
 	case m.Repeat:
 		c.stampUnchanged(from)
+	}
+	if s == standingWeak && (m.Stamp || m.Repeat) && !c.auth.stamped {
+		c.stampWeak()
 	}
 	c.persist()
 	if from != c.self {

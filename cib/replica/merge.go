@@ -90,6 +90,9 @@ func (c *Core) adoptRecord(ch choice) {
 			c.presentVoters = append(c.presentVoters, m.Node)
 		}
 	}
+	if len(c.record.Denied) > 0 && merged.supersedesDenials(&c.record) {
+		c.failWaiting() // a waiting revocation must not be acknowledged without its denial
+	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
 	// Adopt the lostQuorum flag together with the status section, because a loss of quorum may have
 	// made that section outdated.

@@ -72,6 +72,8 @@ type message struct {
 	Sum     uint64      `codec:"u,omitempty"`  // kindAck: checksum of the outcomes up to Pos
 	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: one of the writes changed the configuration
 	Repeat  bool        `codec:"rp,omitempty"` // kindConfirm: one of them is a configuration write that changed nothing
+
+	UpToDate bool `codec:"ud,omitempty"` // kindConfirm: the sender has all acknowledged writes; see [freshness]
 }
 
 // sentRequest is the wire form of a [cib.Request]. It omits empty fields to keep messages small.

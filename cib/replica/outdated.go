@@ -11,8 +11,10 @@ const outdatedTicks = 20
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
 type freshness struct {
-	// upToDate is set when a term is established. It is cleared when the node loses quorum,
-	// because other nodes may then acknowledge writes without this replica.
+	// upToDate is set when a term is established. It is cleared whenever other replicas may go on to
+	// acknowledge writes without this one: when the node loses quorum, when this replica drops out
+	// of the group or is excluded from it, and when a member's node leaves the ring. Quorum views
+	// alone would not be enough, because a slow reader may never see the one that lacks quorum.
 	upToDate bool
 	waited   int // ticks for which a write has waited for the other replicas
 }

@@ -112,9 +112,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
 	// Keep unacknowledged writes from winning a merge in a two-node cluster. In such a cluster, a
-	// majority means that both nodes have stored the write. So if one node has extra writes from
-	// the same election term, those writes were never acknowledged. They must not win against
-	// writes that the other node acknowledged later.
+	// majority means that both nodes have applied the write, and a node gets a weak stamp only while
+	// it still has all that it applied. So if the other node has extra writes from the same election
+	// term, those writes were never acknowledged. They must not win against the later writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -258,12 +258,17 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		if other.ID != merged.ID {
 			continue
 		}
-		merged.Denied = merged.Denied.union(other.Denied)
 		if other.Promised.compare(merged.Promised) > 0 {
 			merged.Promised = other.Promised
 		}
 		if other.Term.compare(merged.Term) > 0 {
 			merged.Term, merged.Voters = other.Term, other.Voters
+		}
+	}
+	merged.Denied = nil
+	for _, m := range members {
+		if other := s[m].Record; other.ID == merged.ID && !merged.supersedesDenials(&other) {
+			merged.Denied = merged.Denied.union(other.Denied)
 		}
 	}
 	return merged

@@ -250,13 +250,12 @@ func TestMergePrefersLaterWeakWrite(t *testing.T) {
 	w.powerOff()
 	w.healAndDrain()
 	w.createResource(second)
-	w.drain(first) // only the second node stores it, so it is not acknowledged
+	w.handle(second, &Deliver{From: second.member, Body: w.sent[second.id][0]})
+	w.save(second) // only the second node has the write, so it is not acknowledged
+	w.kill(second)
+	w.drain()
+	w.commit(first, 1)
 	w.powerOff()
-	w.boot(second)
-	w.start(first)
-	w.drain()
-	w.createResource(first)
-	w.drain()
 	w.healAndDrain()
 	if !has(second.core.Root(), first.asked[first.next]) {
 		t.Error("the later write is lost")

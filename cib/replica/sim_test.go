@@ -126,7 +126,11 @@ func (w *simCluster) announceMembership(part int, before map[messaging.NodeID][]
 		}
 		for _, m := range before[n.id] {
 			if !slices.Contains(now, m) {
-				ch.Left = append(ch.Left, messaging.MemberChange{Member: m, Reason: messaging.ReasonNodeDown})
+				reason := messaging.ReasonNodeDown
+				if w.nodes[m.Node-1].inRing && w.part[m.Node] == part {
+					reason = messaging.ReasonProcDown
+				}
+				ch.Left = append(ch.Left, messaging.MemberChange{Member: m, Reason: reason})
 			}
 		}
 		events := []Event{&View{Change: ch}, &Quorum{View: w.quorumView(part)}}

@@ -73,7 +73,7 @@ func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
 	}{
 		"minor term":      {first: write, second: write, want: true},
 		"before the term": {first: write, second: write, early: true, want: true},
-		"weak standing":   {first: write, second: write, weak: true, want: true},
+		"weak standing":   {first: write, second: write, weak: true},
 		"retry":           {first: retry, second: retry, want: true},
 		"status only":     {first: write, second: cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='9']"}},
 	} {
@@ -97,8 +97,8 @@ func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
 			alone.asked[alone.next+1] = "again"
 			w.request(alone, tc.second)
 			w.drain()
-			// If some nodes in the ring run no replica, this replica may be outdated. It then gives
-			// the write a stamp, but does not acknowledge it.
+			// If some nodes in the ring run no replica, this replica may be outdated. It then
+			// neither stamps nor acknowledges the write.
 			if got := w.safe["again"]; got == tc.weak {
 				t.Fatalf("the second request was acknowledged: %t", got)
 			}

@@ -160,29 +160,40 @@ func (c *Core) disksNeeded() (wanted, least int) {
 	return min(len(c.members), n/2+1), min(len(c.members), (n+1)/2)
 }
 
-// stampWrite records that a member has written the configuration, and with which term and standing.
+// writesInTerm reports whether a member's writes belong to an established [term].
+func (c *Core) writesInTerm(origin messaging.MemberID) bool {
+	return c.auth.established && c.standingOf(origin) > standingWeak
+}
+
+// stampWrite records that a member has written the configuration. The write gets a [stamp] only if
+// it belongs to a term.
 func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
-	s := c.standingOf(origin)
-	c.auth.stamped = s != standingNone && c.isDecided(s)
+	c.auth.stamped = c.writesInTerm(origin)
 	written := &c.record.Written
 	switch {
 	case !c.auth.stamped:
-	case c.auth.established && written.Term == c.auth.term:
+	case written.Term == c.auth.term:
 		written.Index++
-	case c.auth.established:
+	default:
 		*written = stamp{Term: c.auth.term, Index: 1}
-	case c.auth.standing == standingWeak:
-		// Advance the stamp to the last proposed election [term] if this node of a two-node cluster
-		// has no write from that term. A majority needs both nodes, so no write from that term was
-		// acknowledged by a majority. The new stamp keeps the other node's unacknowledged writes
-		// from winning a merge against this write.
-		promised := term{Major: c.record.Promised.Major}
-		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
-			*written = stamp{Term: promised}
-		}
-		written.Weak++
 	}
+}
+
+// stampWeak gives the document a [stamp] outside any term. The stamp can outrank the writes of
+// absent replicas, so only a member that has all acknowledged writes may ask for it (see
+// [Core.onConfirm]).
+func (c *Core) stampWeak() {
+	// Advance the stamp to the last proposed election [term] if this node of a two-node cluster
+	// has no write from that term. A majority needs both nodes, so no write from that term was
+	// acknowledged by a majority. The new stamp keeps the other node's unacknowledged writes
+	// from winning a merge against this write.
+	written, promised := &c.record.Written, term{Major: c.record.Promised.Major}
+	if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
+		*written = stamp{Term: promised}
+	}
+	written.Weak++
+	c.auth.stamped = true
 }
 
 // stampUnchanged updates the document's [stamp], if necessary, after a configuration write that
@@ -191,8 +202,7 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 // stamp is needed in an election [term] with a majority, because such a term protects the whole
 // document.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
-	s := c.standingOf(origin)
-	needed := !c.auth.stamped && (s == standingWeak || s == standingQuorum && c.auth.established)
+	needed := !c.auth.stamped && c.auth.established && c.standingOf(origin) == standingQuorum
 	if needed {
 		c.stampWrite(origin)
 	}

@@ -84,6 +84,15 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
+// supersedesDenials reports whether a merge must ignore the denials in another record of the same
+// document, because that record has missed a major [term]. The group of that term had every denial
+// that an earlier majority had acknowledged, and may have granted the ticket since. A record whose
+// latest term is a minor one is exempt: its group may have acknowledged a denial at any time, even
+// after such a grant.
+func (r *record) supersedesDenials(other *record) bool {
+	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
+}
+
 // trackTickets records the ticket grants that a write created or revoked, and reports whether the
 // write revoked a ticket. It identifies the write by sender and sequence number, because positions
 // in the message order are ambiguous after messages were lost.

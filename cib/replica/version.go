@@ -19,7 +19,8 @@ import (
 //  2. request IDs, so that a retry gets the first result;
 //  3. ACL checks on every replica;
 //  4. batched attribute updates, and attribute properties that are shared by all nodes;
-//  5. document identities, terms, and echoes that report what is on disk.
+//  5. document identities, terms, echoes that report what is on disk, and attribute deletions
+//     that name the node.
 const (
 	Oldest protocol.Version = 1
 	Newest protocol.Version = 5
@@ -102,7 +103,7 @@ func (c *Core) applyNegotiation(t negotiation) bool {
 	if !slices.Contains(t.refused, c.self) {
 		return true
 	}
-	c.mode, c.sync = ModeRefused, syncState{}
+	c.mode, c.sync, c.fresh = ModeRefused, syncState{}, freshness{}
 	c.lineage, c.continuing = "", nil // its status section will become outdated
 	c.notice(2, "this node is left out of the replication", "why", t.exclusionMessage(c.self))
 	for _, o := range c.pendingInOrder() {
