@@ -65,7 +65,8 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 func (f *fencer) describeTarget(target string) fencing.Target {
 	n := f.Peers.ByName(target)
 	if n == nil {
-		return fencing.Target{}
+		// Only the scheduler can tell whether the connection to a remote node has recovered.
+		return fencing.Target{Unplanned: f.planned != nil && !f.planned[strings.ToLower(target)]}
 	}
 	r := f.Record(n)
 	return fencing.Target{

@@ -4,6 +4,8 @@
 package dc
 
 import (
+	"strings"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/join"
@@ -26,6 +28,7 @@ type fencer struct {
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
 	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
 	postponed     map[string]string // for each target, the reason for postponing its unfencing that was last announced
+	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -68,6 +71,18 @@ func (f *fencer) mayTakeDown(target string) bool {
 		return f.coordinator.Endangers(target)
 	}
 	return f.coordinator.TakesDown(target)
+}
+
+// notePlan records which nodes a new plan of the scheduler fences.
+func (f *fencer) notePlan(g *graph.Graph) {
+	f.planned = map[string]bool{}
+	for _, s := range g.Synapses {
+		for _, a := range s.Actions {
+			if a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on" {
+				f.planned[strings.ToLower(a.OnNode)] = true
+			}
+		}
+	}
 }
 
 // setFenceTimer sets the timer for the coordinator's next deadline.

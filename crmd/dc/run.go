@@ -37,6 +37,7 @@ func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previ
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
+	t.fencer.notePlan(g)
 	replan.ShutDownAfterProbes(g)
 	previous = t.adoptPendingOps(previous)
 	if previous == nil {

@@ -70,6 +70,7 @@ type transitionCertifier interface {
 type transitionFencer interface {
 	fireFencing(a *graph.Action)
 	mayTakeDown(target string) bool
+	notePlan(g *graph.Graph)
 }
 
 // transitionJoins is what [transitions] needs from the join protocol.

@@ -27,6 +27,9 @@ type Target struct {
 	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
+	// Unplanned is set if the scheduler's latest plan does not fence the node. The cluster's own
+	// requests are then withdrawn.
+	Unplanned bool
 }
 
 // wasUpAt reports whether the node is known not to have rebooted since the specified time.
@@ -109,6 +112,8 @@ func (r Request) whyUnneeded(t Target) string {
 	switch {
 	case r.IfNoQuorum && t.Quorate:
 		return "the partition of " + r.Target + " has quorum again"
+	case t.Unplanned && r.isFromCluster() && r.Action != "on":
+		return "the scheduler no longer requires the fencing of " + r.Target
 	case r.IfAbsent:
 		return t.Excused
 	case r.isForOutage():
