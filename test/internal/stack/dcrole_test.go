@@ -101,6 +101,7 @@ func TestDCOrdersNoSecondPromotionOnAnOlderNode(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			trace := playDCScenario(t, `cluster nodes=3
 resource name=db kind=promotable
+move resource=db to=node1
 shutdown node=node3 for=5s release=first
 move resource=db to=node2 healed=1
 ban resource=db node=node1
