@@ -5,6 +5,7 @@ package calls
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -32,11 +33,32 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
-	b.fences[req.ID] = fenceCall{ev.Token, req}
+	call := fenceCall{token: ev.Token, req: req}
+	if n := b.Peers.ByName(ev.Node); n != nil {
+		call.boot = b.Record(n).Boot()
+	}
+	b.fences[req.ID] = call
 	if b.DC != (messaging.MemberID{}) {
 		b.Send(&wire.Message{FenceRequest: &req})
 	}
 	return nil
+}
+
+// DCChanged resends the pending fencing requests to the new DC. A request to reboot a node fails
+// instead if the node has rebooted meanwhile, because the new DC would apply it to the new boot.
+func (b *Book) DCChanged() {
+	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
+		call := b.fences[id]
+		req := call.req
+		if n := b.Peers.ByName(req.Target); n == nil || req.Action != "reboot" || !b.Record(n).Outlived(call.boot) {
+			b.Send(&wire.Message{FenceRequest: &req})
+			continue
+		}
+		b.Fenced(fencing.Event{
+			ID: id, Target: req.Target, Action: req.Action, State: fencing.StateFailed, Cause: string(fencing.Withdrawn),
+			Why: req.Target + " has restarted since the request, and no device confirmed the fencing",
+		})
+	}
 }
 
 // confirmFenced sends the DC an operator's confirmation that a node is down.

@@ -33,6 +33,7 @@ type Book struct {
 type fenceCall struct {
 	token step.Token
 	req   wire.FenceRequest
+	boot  string // the target's boot ID at the time of the call, or ""
 }
 
 type askCall struct {
@@ -130,13 +131,5 @@ func (b *Book) NodeGone(n *peer.Node) {
 				b.recordAnswer(mid, n.Name+" left the cluster")
 			}
 		}
-	}
-}
-
-// DCChanged resends the pending fencing requests to the new DC.
-func (b *Book) DCChanged() {
-	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
-		req := b.fences[id].req
-		b.Send(&wire.Message{FenceRequest: &req})
 	}
 }
