@@ -10,10 +10,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A node leaves just before the record of a migration to it reaches the CIB. It has disarmed its watchdog,
-// so the other nodes must not rely on that watchdog.
-func TestWatchdogDoesNotFenceAMigrationTargetThatHasLeft(t *testing.T) {
-	c := armedCluster(t, watchdogConfig())
+// A node leaves just before the record of a migration to it reaches the CIB. It no longer fences itself,
+// so the other nodes must rely on neither its watchdog nor SBD.
+func TestSelfFencingDoesNotCoverAMigrationTargetThatHasLeft(t *testing.T) {
+	forEachMethod(t, testDepartedMigrationTarget)
+}
+
+func testDepartedMigrationTarget(c *cluster) {
 	c.pinToNode3()
 	c.requestShutdown(1)
 	c.runFor(5 * time.Second)
