@@ -4,6 +4,8 @@
 package core
 
 import (
+	"time"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/crmd"
@@ -31,6 +33,10 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
+	// votedAfter is this controller's uptime when it cast the latest vote that the group has delivered.
+	// No later message was delivered anywhere before that time. The time at which a message is read
+	// proves no such thing, because the controller may be working through a backlog.
+	votedAfter time.Duration
 }
 
 // New returns a controller in the starting state.

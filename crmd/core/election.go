@@ -84,6 +84,9 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	if n.Name == "" {
 		n.Name = vote.Name
 	}
+	if from == c.view.Member {
+		c.votedAfter = max(c.votedAfter, vote.Uptime)
+	}
 	c.view.Election.Add(from, vote.Round, election.Vote{
 		Name: vote.Name, FeatureSet: vote.FeatureSet, Uptime: vote.Uptime, DC: vote.DC,
 	})

@@ -27,6 +27,7 @@ func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wi
 		v.Fences.Began(v.Now.Mono, fencing.Attempt{
 			ID: r.ID, Op: r.Op, Node: v.Peers.Get(r.To).Name, Device: r.Device, Target: r.Target, Action: r.Action,
 			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent, IfUnusable: r.IfUnusable,
+			IfNoQuorum: r.IfNoQuorum, Lag: v.Now.Mono - v.Started - c.votedAfter,
 		})
 	case m.FenceRan != nil:
 		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID,
@@ -42,6 +43,7 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 // onFenceEvent records the new state of a fencing operation. It runs on every node.
 func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
+	e = v.VetFencing(e) // The result may have been in transit while this node was away.
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	news := v.Fences.Record(v.Now.Mono, e)
 	if e.State == fencing.StatePending {

@@ -113,6 +113,11 @@ func (c *Core) noteMissedOrders() {
 // whether the whole CIB was replaced.
 func (c *Core) reconcile(replaced bool) {
 	v := c.view
+	for _, r := range v.Nodes.All() {
+		if r.ExpectedDown() && v.NodeState(r.ID) == nil {
+			r.Reconcile(nodes.Entry{}, replaced, v.Now.Mono)
+		}
+	}
 	for state := range document.Children(document.Section(v.Root, "status"), "node_state") {
 		id, inRing, expected := document.ID(state), document.Get(state, "in_ccm"), document.Get(state, "expected")
 		e := nodes.Entry{Up: expected == "member", Down: expected == "down"}

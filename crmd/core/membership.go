@@ -40,7 +40,7 @@ func (c *Core) onGroupLost() {
 		n.Member = messaging.MemberID{}
 		v.Record(n).Apply(nodes.GroupLost, v.Now.Mono)
 	}
-	v.Nodes.Distrust()
+	c.distrustRecords()
 	v.Election.Begin("", nil)
 	c.setDC(messaging.MemberID{}, why)
 	v.Input(fsa.InError, why)
@@ -52,6 +52,9 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
 		v.RingSince = v.Now.Mono
+		if v.Quorum.Quorate && !c.keptQuorum(cc.Left) {
+			c.noteMissedQuorum()
+		}
 	}
 	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	v.Speakers.Members(cc.Members)
@@ -99,6 +102,9 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
 	r.Depart(in, v.Now.Mono)
 	c.noteIdleNodes()
+	if r.Is(nodes.Detached, nodes.Stopped) {
+		v.Fences.NoteShutdown(n.Name)
+	}
 	c.setGraceTimer()
 	if l.Member == v.DC {
 		c.setDC(messaging.MemberID{}, "DC "+n.Name+" left")
@@ -149,7 +155,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.HaveQuorum = false
 		return
 	}
-	had, known := v.Quorum.Quorate, v.HaveQuorum
+	had, known, isNewRing := v.Quorum.Quorate, v.HaveQuorum, v.Quorum.Ring != q.Ring
 	left, entered := v.Peers.SetView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
@@ -175,18 +181,11 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 			c.reviewReports()
 		}
 	}
-	if !q.Quorate || !had {
-		v.Nodes.Distrust()
-	}
-	if q.Quorate && !had {
-		c.noteMissedOrders()
-		v.Fences.Outdate("")
-		// The absent nodes may have had quorum until now, and may still be stopping their resources.
-		for _, n := range v.Peers.All() {
-			if !n.Ring {
-				v.Record(n).Isolated = nodes.MarkAt(v.Now.Mono)
-			}
-		}
+	switch {
+	case !q.Quorate:
+		c.distrustRecords()
+	case !had, isNewRing && !c.keptQuorum(nil):
+		c.noteMissedQuorum()
 	}
 	for _, n := range entered {
 		v.Log(step.Info, "node entered the ring", "node", n.Name, "id", n.ID)

@@ -237,7 +237,7 @@ func (f *fencer) startFencing(req fencing.Request) {
 // because a result can make it unnecessary to run a device.
 func (f *fencer) sendOutput(out fencing.Output) {
 	for _, e := range out.Events {
-		we := wire.FenceEvent(e)
+		we := wire.FenceEvent(f.VetFencing(e))
 		f.Send(&wire.Message{FenceEvent: &we})
 	}
 	for _, r := range out.Runs {

@@ -38,6 +38,7 @@ func (c *Coordinator) Adopt(
 			// Assume that the target's absence was the only reason for the request. If the former
 			// DC had a second reason, the next scheduler run requests fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
+			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.joined = append(o.joined, req)
 			continue
 		}
@@ -46,7 +47,7 @@ func (c *Coordinator) Adopt(
 			c.left[e.ID] = inheritedOp{req, now + inheritedOpTimeout}
 			continue
 		}
-		req.IfAbsent = tries[0].IfAbsent
+		req.IfAbsent, req.IfNoQuorum = tries[0].IfAbsent, tries[0].IfNoQuorum
 		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
 	for _, e := range c.log.abandonedOps() {
@@ -77,7 +78,7 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	running := run.answer == nil &&
 		slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, run.Node) })
 	target := c.target(m, req.Target)
-	sameBoot := req.BootID != "" && req.BootID == target.BootID || target.wasUpAt(run.began)
+	sameBoot := req.BootID != "" && req.BootID == target.BootID || target.wasUpAt(run.earliest())
 	if !running && !succeeded || m.now >= run.overdue || !sameBoot || run.Action != req.Action {
 		return
 	}
@@ -94,11 +95,11 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 // resume rebuilds an operation's progress from the logged device runs and their results. If no
 // device is still running, resume advances the operation.
 func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
-	o.began, o.bootIDSetAt = tries[0].began, tries[0].began
+	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	for _, t := range tries {
 		o.seekStep(t.Device, t.Action)
 		o.recordRun(t.Node, t.ID, t.overdue)
-		o.runCondition = conditionOf(t.IfAbsent, t.IfUnusable)
+		o.runCondition, o.runIfNoQuorum = conditionOf(t.IfAbsent, t.IfUnusable), t.IfNoQuorum
 		if t.answer != nil {
 			o.recordAnswer(*t.answer)
 		}

@@ -55,6 +55,9 @@ type Attempt struct {
 	Node, Device, Target, Action string
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
+	IfNoQuorum                   bool // see [Run]
+	// Lag is the longest time for which the order may have been waiting to be read by this node.
+	Lag time.Duration
 }
 
 // An Answer is the result of an [Attempt].
@@ -75,7 +78,12 @@ type attempt struct {
 	// isOutdated is set if the target may have been alive since the device
 	// answered.
 	isOutdated bool
+	// predatesGap is set if a quorum may have existed without this node since the order.
+	predatesGap bool
 }
+
+// earliest returns a time before which the device cannot have acted.
+func (a attempt) earliest() time.Duration { return a.began - a.Lag }
 
 // A backoffKey is either the fencing or the unfencing of a target. The two have separate
 // backoffs, so that failures to unfence a node never delay its fencing.
@@ -112,11 +120,15 @@ type Log struct {
 	switchOns []switchOn
 	// results holds the latest results, so that a repeated request is answered and not executed again.
 	results []Event
+	// beforeShutdown holds the IDs of the pending operations whose target has shut down since.
+	beforeShutdown map[string]bool
+	// lastPredatesGap holds, for each target, what [Log.PredatesMissedQuorum] said about its latest success.
+	lastPredatesGap map[string]bool
 }
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}}
+	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}, lastPredatesGap: map[string]bool{}}
 }
 
 // Began records that a node was ordered to run a device.

@@ -26,6 +26,8 @@ func (c *Cluster) Excused(n *peer.Node) string {
 		return n.Name + " is a member of the cluster again"
 	case c.Record(n).IsFenced():
 		return n.Name + " has been fenced since the request"
+	case c.Record(n).ExpectedDown() && c.Fences.ShutDownSinceRequest(n.Name):
+		return n.Name + " has returned and shut down since the request"
 	case !n.Ring && !c.Quorum.Quorate && c.Options.Text("no-quorum-policy") != "ignore":
 		return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
 	}

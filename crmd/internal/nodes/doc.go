@@ -14,6 +14,7 @@
 //   - A node stops counting as fenced as soon as it shows a sign of life. The same fencing never counts again.
 //   - The record of an absent node is marked as unverified once the node could have joined another partition.
 //     An unverified record never makes fencing unnecessary. If the CIB contradicts such a record, the CIB wins.
+//   - If a quorum may have existed without this controller, its records do not outlast the node's entry in the CIB.
 //
 // An incarnation is one boot of a machine, identified by the kernel's boot ID. Older releases and nodes that
 // share a kernel report no boot ID; see [Record.BootedAt] for what is assumed about them.

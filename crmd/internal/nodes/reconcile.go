@@ -22,13 +22,13 @@ type Entry struct {
 }
 
 // Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the
-// whole CIB was replaced, as happens when partitions merge.
+// whole CIB was replaced, as happens when partitions merge. The zero Entry stands for a missing one.
 //
 // If the CIB shows the node as down, the record copies that state, so the state survives a loss of
 // the status section. If the CIB shows the node as a member again, an unverified record discards
-// its own state; see [Registry.Distrust].
+// its own state. After [Registry.Distrust], it also does so if the CIB says nothing about the node.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
-	if e.Up && r.ExpectedDown() && r.isContradicted(e, replaced) {
+	if !e.Down && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
 	}
 	switch {
@@ -43,12 +43,12 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	}
 }
 
-// isContradicted reports whether a CIB entry that shows the node as up overrides this record.
+// isContradicted reports whether a CIB entry that does not show the node as down overrides this record.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
-	if e.Remote && r.recordedAsDown {
+	if e.Remote && e.Up && r.recordedAsDown {
 		return true
 	}
-	return r.isUnverified && (replaced || r.recordedAsDown)
+	return r.isUnverified && (e.Up || r.isOutdated) && (replaced || r.recordedAsDown)
 }
 
 // trustsDownEntry reports whether to believe a CIB entry that shows the node as down. Such an entry

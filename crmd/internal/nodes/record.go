@@ -48,6 +48,9 @@ type Record struct {
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
+	// isOutdated is set if a quorum may have existed without this controller since the last change
+	// of state. Such a record is also unverified.
+	isOutdated bool
 	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
 	goneAt time.Duration
 	// recordedAsDown is set if the CIB has shown the node as down since the last
@@ -180,7 +183,7 @@ func (r *Record) transition(in Input) {
 		// These inputs do not prove that the record is up to date, so an unverified record stays
 		// unverified.
 	default:
-		r.isUnverified, r.recordedAsDown = false, false
+		r.isUnverified, r.isOutdated, r.recordedAsDown = false, false, false
 	}
 	if r.registry.OnChange != nil {
 		r.registry.OnChange(r, from, in)
@@ -233,11 +236,11 @@ func (g *Registry) All() []*Record {
 	return g.sorted
 }
 
-// Distrust marks every record as unverified. The controller calls it while it has no
-// quorum, because an absent node can then join the quorate partition and start resources
-// without this controller's knowledge.
+// Distrust marks every record as unverified. The controller calls it whenever a quorum may
+// exist or have existed without it, because an absent node can join that quorum and start
+// resources without this controller's knowledge.
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
-		r.isUnverified = true
+		r.isUnverified, r.isOutdated = true, true
 	}
 }

@@ -86,7 +86,7 @@ const (
 	resourcesStopped  Input = "the CIB shows no active resource"
 	recordedDown      Input = "the CIB shows it as down"
 	recordedConnected Input = "the CIB shows it as connected"
-	contradicted      Input = "the CIB shows that it came back"
+	contradicted      Input = "the CIB no longer shows it as down"
 )
 
 // The transitions map is the transition table. If a state has no entry for an input, that

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// A node without quorum orders its own fencing. Quorum returns during the device's delay.
+func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
+	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
+	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
+	survivor := c.dc()
+	c.crash((survivor.i + 1) % 3)
+	c.crash((survivor.i + 2) % 3)
+	c.runFor(10 * time.Second)
+	for i := range c.nodes {
+		c.powerOn(i)
+	}
+	c.runFor(30 * time.Second)
+	c.wantFencings(survivor.name, 0)
+}
+
+// A lost node returns while the device hangs, and then shuts down cleanly. The next attempt has no cause.
+func TestNodeThatReturnedAndShutDownIsNotFenced(t *testing.T) {
+	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
+	dc := c.dc()
+	runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	c.deadDevice = "fence"
+	c.split(map[int]int{n.i: 1})
+	c.runFor(5 * time.Second)
+	c.deadDevice = ""
+	c.heal()
+	c.runFor(5 * time.Second)
+	c.killCRM(dc.i, 100*time.Millisecond)
+	c.runFor(5 * time.Second)
+	n.shutDown()
+	c.waitFor("shutdown", 2*time.Minute, n.hasLeft)
+	c.runFor(3 * time.Minute)
+	c.wantFencings(n.name, 0)
+}

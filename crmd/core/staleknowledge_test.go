@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// idleDCCluster returns a cluster with storage fencing whose DC runs nothing. The resource r0 prefers the
+// node that is returned last.
+func idleDCCluster(t *testing.T) (c *cluster, dc, witness, host *simNode) {
+	t.Helper()
+	c = diskCluster(t, 3, "freeze")
+	dc = c.dc()
+	witness, host = c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]
+	for _, n := range []*simNode{witness, host} {
+		c.runFor(5 * time.Second)
+		c.killCRM(n.i, 100*time.Millisecond) // The DC has the longest uptime, so it keeps its role after a merge.
+	}
+	c.runFor(5 * time.Second)
+	c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="`+dc.name+`" score="-INFINITY"/>`)
+	c.prefer(host)
+	return c, dc, witness, host
+}
+
+// bootBeside boots a machine in the majority partition and waits until r0 runs on it.
+func (c *cluster) bootBeside(host *simNode) {
+	c.t.Helper()
+	c.boot(host.i)
+	c.waitFor("r0 on "+host.name, time.Minute, func() bool { return c.runningOn("r0") == host.name })
+	c.runFor(10 * time.Second)
+}
+
+// The DC saw a node shut down, and is isolated while that node returns and takes over r0. The node is then
+// lost, and the only other witness reboots, which empties the status section.
+func TestOutdatedShutdownIsNotRestoredToTheStatusSection(t *testing.T) {
+	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
+		t.Run(name, func(t *testing.T) {
+			c, dc, witness, host := idleDCCluster(t)
+			host.shutDown()
+			c.waitFor("shutdown", time.Minute, host.hasLeft)
+			c.crash(host.i)
+			c.runFor(10 * time.Second)
+			c.split(map[int]int{dc.i: 1})
+			c.runFor(10 * time.Second)
+			c.bootBeside(host)
+
+			c.split(map[int]int{dc.i: 1, host.i: 2})
+			c.runFor(10 * time.Second)
+			if reboots {
+				c.crash(witness.i)
+				root := witness.root
+				c.runFor(10 * time.Second)
+				c.boot(witness.i)
+				c.killCRM(witness.i, time.Second)
+				witness.root, witness.table = root, attrs.Table{} // The configuration is read from the disk.
+				if _, err := witness.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")}); err != nil {
+					t.Fatal(err)
+				}
+				c.runFor(10 * time.Second)
+			}
+			c.part = map[int]int{host.i: 2}
+			c.adoptCIB(dc, witness)
+			c.membership()
+			c.runFor(time.Minute)
+			c.wantFencings(host.name, 1)
+		})
+	}
+}
+
+// adoptCIB gives a node the CIB of a node that has been in a later majority.
+func (c *cluster) adoptCIB(n, from *simNode) {
+	n.root, n.table = from.root, from.table
+	n.deliverLater("cib", 0, step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
+}
+
+// The DC's machine is paused after it has fenced a node. That node returns, takes over r0 and is lost
+// again. The DC then goes from one quorate ring straight to the next, and never sees quorum lost.
+func TestFencingFromBeforeAPauseDoesNotCoverTheNextBoot(t *testing.T) {
+	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
+		t.Run(name, func(t *testing.T) {
+			c, dc, witness, host := idleDCCluster(t)
+			c.crash(host.i)
+			c.runFor(20 * time.Second)
+			c.wantFencings(host.name, 1)
+
+			dc.inGroup, dc.noBus = seesLoss, !seesLoss
+			c.split(map[int]int{dc.i: 1})
+			c.runFor(10 * time.Second)
+			c.bootBeside(host)
+			c.split(map[int]int{dc.i: 1, host.i: 2})
+			c.runFor(10 * time.Second)
+
+			c.part = map[int]int{host.i: 2}
+			dc.inGroup, dc.noBus = true, false
+			c.adoptCIB(dc, witness)
+			c.membership()
+			if !seesLoss {
+				// The witness comes from another ring, so the group reports that it has left and joined.
+				dc.deliverLater("group", 0, step.ConfigChange{Change: &messaging.ConfigChange{
+					Ring:    messaging.RingID{Rep: 1, Seq: c.ring},
+					Members: dc.known(),
+					Left:    []messaging.MemberChange{{Member: witness.member, Reason: messaging.ReasonNodeDown}},
+					Joined:  []messaging.MemberChange{{Member: witness.member, Reason: messaging.ReasonJoin}},
+				}})
+			}
+			c.runFor(time.Minute)
+			c.wantFencings(host.name, 2)
+		})
+	}
+}
+
+// A controller hangs while a node is fenced and reboots, and then reads its backlog at once. It becomes the
+// DC before the slow device answers. The answer is still about the earlier boot.
+func TestBacklogDoesNotMoveAFencingToTheNextBoot(t *testing.T) {
+	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, 5, fencedConfig())
+			for i := range c.nodes {
+				c.boot(i)
+				c.runFor(100 * time.Millisecond)
+			}
+			dc, next, target := c.nodes[0], c.nodes[1], c.nodes[4]
+			c.awaitRecovery(time.Minute)
+			c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="node4" score="1000"/>`)
+			c.prefer(target)
+			c.fenceAnswerDelay = 40 * time.Second
+			c.crash(target.i)
+			c.waitFor("the loss", time.Minute, func() bool { return len(next.known()) == 4 })
+			c.dropMessage = func(_, to *simNode, m *wire.Message) bool {
+				if to == next && m.FenceRun != nil && hangs > 0 {
+					next.delayRingInput(hangs)
+					hangs = 0
+				}
+				return false
+			}
+			c.waitFor("the device", time.Minute, func() bool { return c.fenced[target.name] > 0 })
+			c.runFor(10 * time.Second)
+			c.boot(target.i)
+			c.runFor(10 * time.Second)
+			c.killCRM(dc.i, 100*time.Millisecond)
+			c.runFor(7 * time.Second)
+			c.fenceAnswerDelay = 0
+			c.split(map[int]int{target.i: 1})
+			target.delayRingInput(time.Hour) // The node hangs, so it does not stop its resources.
+			c.runFor(time.Minute)
+			c.wantFencings(target.name, 2)
+		})
+	}
+}
+
+// The DC is isolated while its device is slow to answer. The target returns, takes over r0 and is lost
+// again. The answer arrives when the DC has quorum again.
+func TestAnswerFromBeforeAMissedQuorumDoesNotCoverTheNextBoot(t *testing.T) {
+	c, dc, witness, host := idleDCCluster(t)
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	c.fenceAnswerDelay = 50 * time.Second
+	c.crash(host.i)
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[host.name] > 0 })
+	c.runFor(time.Second)
+	c.fenceAnswerDelay = 0
+	c.split(map[int]int{dc.i: 1})
+	c.runFor(5 * time.Second)
+	c.bootBeside(host)
+	c.split(map[int]int{dc.i: 1, host.i: 2})
+	c.runFor(5 * time.Second)
+
+	before := c.fenced[host.name]
+	c.part = map[int]int{host.i: 2}
+	c.adoptCIB(dc, witness)
+	c.membership()
+	c.runFor(2 * time.Minute)
+	c.wantFencings(host.name, before+1)
+}

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"testing"
+	"time"
+)
+
+// A new DC continues a fencing whose only cause was a loss of quorum. It tries no further node once
+// quorum has returned.
+func TestAdoptedSelfFencingEndsWhenQuorumReturns(t *testing.T) {
+	for _, quorate := range []bool{false, true} {
+		log := NewLog()
+		log.Record(0, Event{ID: "op", Target: "n1", Action: "off", Client: Controller + ".2", Origin: "n2", State: StatePending})
+		log.Began(0, Attempt{ID: "run", Op: "op", Node: "n2", Device: "a", Target: "n1", Action: "off", Timeout: time.Minute, IfNoQuorum: true})
+		c := log.Coordinator(func() string { return "next" })
+		c.Observe = func(string) Target { return Target{Quorate: quorate} }
+		levels := func(string, string) [][]Device { return [][]Device{{{ID: "a"}}} }
+		runners := []Runner{{Name: "n2"}, {Name: "n3"}}
+		c.Adopt(time.Second, time.Time{}, levels, time.Minute, runners)
+		out := c.Answered(2*time.Second, time.Time{}, Answer{ID: "run", Op: "op", Why: "failed"}, runners)
+		if triesAgain := len(out.Runs) > 0; triesAgain == quorate {
+			t.Errorf("with quorum %t, the coordinator returned %+v", quorate, out)
+		}
+	}
+}

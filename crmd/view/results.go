@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+// VetFencing turns a successful fencing into a withdrawn one if its absent target may have rejoined
+// another quorum since the order. It returns any other event unchanged.
+//
+// That quorum had to fence this node before it started anything. This controller can have survived that
+// only if some device leaves its targets running.
+func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
+	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.isPresent(e.Target) ||
+		!slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
+		return e
+	}
+	if n := c.Peers.ByName(e.Target); n != nil && c.CutsOff(e.Device) {
+		c.Record(n).AwaitsUnfencing = true
+	}
+	e.State, e.Cause = fencing.StateFailed, string(fencing.Withdrawn)
+	e.Why = "the device succeeded, but " + e.Target + " may have rejoined another partition since then"
+	return e
+}
+
+// isPresent reports whether a node has a controller in the group, or is a remote node that is connected to a member.
+func (c *Cluster) isPresent(name string) bool {
+	if n := c.Peers.ByName(name); n != nil {
+		return n.Online()
+	}
+	remote := c.Remote(name)
+	return remote != "" && document.Get(c.NodeState(remote), "in_ccm") == "true" && len(c.Holders(remote)) > 0
+}
