@@ -134,6 +134,9 @@ func (r *rsc) applyShutdownLock() {
 			r.LockNode, r.LockTime = n, r.s.shutdownTime(n)
 		}
 	}
+	if n := r.LockNode; n != nil && n.Remote && (n.Connection == nil || n.Connection.Is(status.Removed)) && r.s.c.IsRunByQuorate() {
+		r.LockNode, r.LockTime = nil, time.Time{} // the node will not come back
+	}
 	if r.LockNode == nil {
 		return
 	}

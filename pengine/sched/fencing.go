@@ -153,6 +153,9 @@ func (s *scheduler) fenceAndShutDown() {
 		case managed && n.Unclean && s.c.CanFence(n):
 			down = s.fenceOp(n, "", false, "node is unclean", false)
 			s.orderVsFencing(down)
+			if n.Maintenance && len(n.Running) > 0 && s.c.IsRunByQuorate() {
+				down.meta.set("replan", "true") // the node's resources are unmanaged until it has been fenced
+			}
 			if n != s.c.DC {
 				if !s.c.Options.ConcurrentFencing && len(fencing) > 0 {
 					order(fencing[len(fencing)-1], down, relOrdered)

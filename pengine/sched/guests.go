@@ -89,6 +89,7 @@ func (r *rsc) isUnrelatedToGuest(n *node) bool {
 // cluster can connect to the guest and probe the resource there.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
+		s.blockHiddenResources(n)
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
@@ -154,8 +155,7 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 }
 
 // activationsOfUnprobed collects the start and promote actions of resources that might already be
-// running in a guest node. It collects a start only if the resource is inactive, and a promotion
-// only if the resource is not promoted yet.
+// running in a guest node.
 func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
@@ -168,12 +168,18 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !r.isReportedBy(guest) {
 			continue
 		}
-		if len(r.ActiveOn) == 0 {
-			actions = append(actions, r.findTask(taskStart, nil, false)...)
-		}
-		if r.Role != status.RolePromoted {
-			actions = append(actions, r.findTask(taskPromote, nil, false)...)
-		}
+		actions = append(actions, r.activations()...)
+	}
+	return actions
+}
+
+// activations returns the starts of an inactive primitive, and the promotions of one that is not promoted.
+func (r *rsc) activations() (actions []*action) {
+	if len(r.ActiveOn) == 0 {
+		actions = r.findTask(taskStart, nil, false)
+	}
+	if r.Role != status.RolePromoted {
+		actions = append(actions, r.findTask(taskPromote, nil, false)...)
 	}
 	return actions
 }

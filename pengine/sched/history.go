@@ -17,11 +17,16 @@ func (s *scheduler) internalConstraints() {
 	for _, r := range s.rscs {
 		r.v.internalConstraints()
 	}
+	s.banPrerequisites()
 }
 
 // checkHistory compares the operation history with the configuration to detect changed resources.
 func (s *scheduler) checkHistory() {
 	for _, n := range s.nodes {
+		if s.c.IsReaddressed(n) {
+			// Empty the node through the old connection. The next transition connects to the new address.
+			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
+		}
 		if !n.Maintenance && !isAvailable(n) {
 			continue
 		}

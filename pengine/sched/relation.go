@@ -102,6 +102,7 @@ func (s *scheduler) applyOrderings() {
 	}
 	s.dropInvalidOrderings()
 	s.breakConnectionCycles()
+	s.connectBeforeProbing()
 }
 
 // findByTask returns the resource's actions that have the same task and interval as an action key.

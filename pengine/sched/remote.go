@@ -35,7 +35,8 @@ func (s *scheduler) remoteState(n *node) remoteState {
 	switch {
 	case on == nil:
 		return remoteUnknown
-	case on.Unclean || !on.Online, len(r.ActiveOn) > 1 && r.MigrationSource != nil && r.MigrationTarget != nil:
+	case on.Unclean || !on.Online, n.Reconnecting && r.Is(status.Failed),
+		len(r.ActiveOn) > 1 && r.MigrationSource != nil && r.MigrationTarget != nil:
 		return remoteResting
 	}
 	return remoteAlive

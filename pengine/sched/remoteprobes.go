@@ -62,6 +62,26 @@ func (r *rsc) mayBeActiveOn(n *node) bool {
 	return r.isDiscoverable(n) && !r.s.c.IsRecordedStopped(r.Resource, n)
 }
 
+// blockHiddenResources keeps the resources that may be running on a disconnected remote node in
+// maintenance from becoming active elsewhere. Such a node can be neither probed nor fenced.
+func (s *scheduler) blockHiddenResources(n *node) {
+	if !s.c.Options.FencingEnabled || !n.Maintenance || !s.mayHideResources(n) {
+		return
+	}
+	for _, top := range s.rscs {
+		for _, r := range top.primitives() {
+			if r.knownOn(n) || !r.mayBeActiveOn(n) {
+				continue
+			}
+			for _, a := range r.activations() {
+				a.clear(runnable)
+				s.c.Warnings = appendNew(s.c.Warnings, "resources that may be running on remote node "+n.Name+
+					" are blocked until it is connected, or until its maintenance ends")
+			}
+		}
+	}
+}
+
 // probeBeforeDisconnecting makes the stop or migration of a connection wait for the probes that
 // use the connection.
 func (s *scheduler) probeBeforeDisconnecting() {

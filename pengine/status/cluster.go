@@ -167,6 +167,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	c.unpackResources(set.LocationOnly)
 	c.unpackTags(document.Child(config, "tags"))
 	if !set.LocationOnly {
+		c.extendHolderMaintenance()
 		c.unpackStatus()
 	}
 	for _, r := range c.Resources {

@@ -19,10 +19,14 @@ const CleanDisconnectAttr = "clean_disconnect"
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
 // treating it as lost. The connection must have stopped without a failure, and the guest's
 // container must still be running. This happens during a live migration of the container, and if
-// the guest's remote daemon restarts in maintenance mode.
+// the guest's remote daemon restarts in maintenance mode. For a remote node, see
+// [Cluster.lostMigrationTarget].
 func (c *Cluster) canReconnect(n *Node) bool {
-	if !n.IsGuest() || n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
+	if n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
 		return false
+	}
+	if !n.IsGuest() {
+		return c.lostMigrationTarget(n)
 	}
 	conn, container := n.Connection, n.Connection.Launcher
 	if conn.Role != RoleStopped || conn.Is(Failed) || !conn.Is(Managed) {

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import "slices"
+
+// A remote or guest node is available only after its connection has started. Whatever that start
+// waits for can therefore not wait for the node. This file keeps such prerequisites off the node, and
+// removes the optional waits that would form a cycle.
+//
+// Pacemaker creates these cycles. For compatibility, so does the scheduler for a CIB that comes from
+// Pacemaker.
+
+// banPrerequisites bans from each remote or guest node the resources that must start before its
+// connection or container. A resource that already runs there is left alone until it stops, because no
+// order of stops would satisfy its constraint.
+func (s *scheduler) banPrerequisites() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	needs := s.startRequirements()
+	for _, n := range s.nodes {
+		if n.Connection == nil || n.Connection.InBundle() {
+			continue
+		}
+		why := s.cause(CauseHistory, "a resource that is ordered before the connection or container of "+n.Name+" cannot run there", nil)
+		for _, r := range needs.of(s.of[n.Connection]) {
+			switch a := r.allowed.get(n); {
+			case a == nil:
+			case n.Online && !n.Unclean && slices.Contains(r.Top(false).Nodes(false), n):
+				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+
+					" but is ordered before that node's connection or container; remove the order, or stop the resource")
+			default:
+				a.set(-infinity, why)
+			}
+		}
+	}
+}
+
+func appendNew(list []string, text string) []string {
+	if slices.Contains(list, text) {
+		return list
+	}
+	return append(list, text)
+}
+
+// An orderSide is one side of an ordering: a resource, or the pseudo action that stands for some
+// members of a set or some instances of a clone.
+type orderSide struct {
+	rsc    *rsc
+	pseudo *action
+}
+
+// requirements lists, for each side of an ordering, what must be active before it can start.
+type requirements map[orderSide][]orderSide
+
+func (s *scheduler) startRequirements() requirements {
+	side := func(r *rsc, a *action, key string) (orderSide, bool) {
+		if r == nil {
+			return orderSide{pseudo: a}, a != nil && a.minRunnable > 0
+		}
+		task := taskOf(a, key)
+		return orderSide{rsc: r}, task == taskStart || task == taskPromote
+	}
+	needs := requirements{}
+	for _, o := range s.orderings {
+		if o.rel&(relUnrunnableFirstBlocks|relAsymmetric|relMinRunnable) == 0 || o.then.hasAncestor(o.first) {
+			continue
+		}
+		first, ok1 := side(o.first, o.firstAction, o.firstKey)
+		then, ok2 := side(o.then, o.thenAction, o.thenKey)
+		if ok1 && ok2 {
+			needs[then] = append(needs[then], first)
+		}
+	}
+	return needs
+}
+
+// of returns the resources that must be active before r can start, directly or indirectly. The
+// result includes the descendants of each group, clone or bundle in it.
+func (needs requirements) of(r *rsc) []*rsc {
+	var list []*rsc
+	seen := map[orderSide]bool{}
+	var add func(x orderSide)
+	addNeedsOf := func(r *rsc) {
+		for ; r != nil; r = r.parent {
+			for _, first := range needs[orderSide{rsc: r}] {
+				add(first)
+			}
+		}
+	}
+	add = func(x orderSide) {
+		if seen[x] {
+			return
+		}
+		seen[x] = true
+		if x.rsc == nil {
+			for _, first := range needs[x] {
+				add(first)
+			}
+			return
+		}
+		list = append(list, x.rsc)
+		addNeedsOf(x.rsc)
+		for _, k := range x.rsc.children {
+			add(orderSide{rsc: k})
+		}
+	}
+	addNeedsOf(r)
+	return list
+}
+
+// connectBeforeProbing removes the cycles in which the start of a connection waits for an action that
+// needs the connection.
+func (s *scheduler) connectBeforeProbing() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, n := range s.nodes {
+		if n.Connection == nil {
+			continue
+		}
+		start := s.of[n.Connection].latestAction("", taskStart, nil)
+		if start == nil || !s.isInCycle(start) {
+			continue
+		}
+		s.skipProbes(start, n, false)
+		s.skipOptionalOrders(start)
+		s.skipProbes(start, n, !n.RemoteInUse && !n.HistoryLost(s.c))
+		if s.isInCycle(start) {
+			s.c.Warnings = append(s.c.Warnings, "the connection to "+n.Name+
+				" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
+		}
+	}
+}
+
+// predecessors returns the actions that an action waits for, directly or indirectly.
+func (s *scheduler) predecessors(a *action) map[*action]bool {
+	found := map[*action]bool{}
+	for todo := []*action{a}; len(todo) > 0 && a.belongsInGraph(); todo = todo[1:] {
+		for _, in := range todo[0].before {
+			input := *in // isRequiredInput may clear the relation
+			if !found[in.action] && in.action.belongsInGraph() && s.isRequiredInput(todo[0], &input) {
+				found[in.action] = true
+				todo = append(todo, in.action)
+			}
+		}
+	}
+	return found
+}
+
+func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
+
+// skipProbes lets the predecessors of a connection's start run before the probes that need the
+// connection. It does so only for resources that are not allowed on the node, unless the node is known
+// to be idle.
+func (s *scheduler) skipProbes(start *action, n *node, idle bool) {
+	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
+		for _, in := range a.before {
+			probe := in.action
+			if probe.node != n || probe.rsc == nil || !probe.isProbe() || probe.is(beforeReconnect) {
+				continue
+			}
+			if place := probe.rsc.allowed.get(n); idle || place == nil || place.score < 0 {
+				in.rel = 0
+			}
+		}
+	}
+}
+
+// skipOptionalOrders drops the optional orders before a connection or its container that form a cycle.
+func (s *scheduler) skipOptionalOrders(start *action) {
+	starts := []*action{start}
+	if l := start.rsc.launcher; l != nil {
+		starts = append(starts, l.findTask(taskStart, nil, false)...)
+	}
+	for _, a := range starts {
+		for _, in := range a.before {
+			activates := slices.Contains([]string{taskStart, taskStarted, taskPromote, taskPromoted}, in.action.task)
+			if in.rel == relOrdered && activates && s.predecessors(in.action)[start] {
+				in.rel = 0
+			}
+		}
+	}
+}

@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
+	"github.com/quorate/quorate/internal/value"
+)
+
+// Attributes of the node_state of a remote or guest node.
+const (
+	// AddressAttr holds the [ConnectionAddress] of the machine that the node's history describes.
+	AddressAttr = "address"
+	// ReleasedByAttr names the cluster node in maintenance that held the connection when the remote
+	// daemon shut down without stopping its resources.
+	ReleasedByAttr = "released_by"
+)
+
+// ConnectionAddress returns the host and port to which the parameters of a node's connection lead.
+func ConnectionAddress(node string, params map[string]string) string {
+	return cmp.Or(params["addr"], params["server"], node) + " " + cmp.Or(params["port"], "3121")
+}
+
+// IsReaddressed reports whether the working connection to a remote or guest node must be restarted
+// with an address that may belong to another machine.
+func (c *Cluster) IsReaddressed(n *Node) bool {
+	conn := n.Connection
+	if conn == nil || !n.Online || !conn.Is(Managed) || conn.Any(Failed|Removed) || conn.InBundle() {
+		return false
+	}
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	if document.Get(state, "absent") == "" {
+		return false // the state was written by Pacemaker, which only restarts the connection
+	}
+	recorded := document.Get(state, AddressAttr)
+	return slices.ContainsFunc(conn.ActiveOn, func(holder *Node) bool {
+		if !holder.Online || holder.Unclean || recorded == ConnectionAddress(n.Name, c.Params(conn, holder)) {
+			return false
+		}
+		// An older release does not update the recorded address, so the digest must differ too.
+		ops, start, stop := SortedHistory(c.History(holder.Name, conn.ID))
+		if start <= stop {
+			return false
+		}
+		_, reloads := c.RestartDigest(ops[start])
+		result := c.CompareDigest(conn, ops[start], holder).Result
+		return result == DigestRestart || result == DigestChanged && !reloads
+	})
+}
+
+// extendHolderMaintenance keeps a connection unmanaged after the remote daemon has shut down, for as
+// long as its last holder stays in maintenance. That maintenance is the reason why the node's resources
+// were left running, so the node must not be fenced for them.
+func (c *Cluster) extendHolderMaintenance() {
+	for state := range document.Children(c.statusXML, "node_state") {
+		name := document.Get(state, ReleasedByAttr)
+		if name == "" || value.True(document.Get(state, "in_ccm")) {
+			continue
+		}
+		n, holder := c.FindNode(document.Get(state, "uname")), c.FindNode(name)
+		if n == nil || n.Connection == nil || holder == nil || !n.hasActiveHistory(c) {
+			continue
+		}
+		transient := map[string]string{}
+		holderState := document.ChildWith(c.statusXML, "node_state", "uname", holder.Name)
+		rule.Blocks(document.Child(holderState, "transient_attributes"), "instance_attributes", "", c.ruleInput(), transient)
+		if value.True(cmp.Or(transient["maintenance"], holder.Attrs["maintenance"])) {
+			n.Connection.Clear(Managed)
+			n.Connection.Set(InMaintenance)
+		}
+	}
+}
+
+// lostMigrationTarget reports whether a remote node's connection needs recovery only because the
+// target of its migration was lost. No attempt to reach the remote node has failed in that case.
+func (c *Cluster) lostMigrationTarget(n *Node) bool {
+	conn := n.Connection
+	if !n.RemoteInUse || !conn.Is(Failed|Managed) {
+		return false
+	}
+	handedOver := false
+	for _, holder := range conn.ActiveOn {
+		ops, _, _ := SortedHistory(c.History(holder.Name, conn.ID))
+		if len(ops) == 0 {
+			continue
+		}
+		switch last := ops[len(ops)-1]; {
+		case isHandover(last):
+			handedOver = true
+		case ExecStatus(intAttr(last, "op-status", 0)) != ExecPending:
+			return false
+		case document.Get(last, "operation") == "stop":
+			handedOver = handedOver || slices.ContainsFunc(ops, isHandover)
+		}
+	}
+	return handedOver && !slices.ContainsFunc(c.Failed, func(f *FailedOp) bool { return f.Rsc == conn && f.Task == "migrate_from" })
+}
+
+func isHandover(op *etree.Element) bool {
+	return document.Get(op, "operation") == "migrate_to" && document.Get(op, "rc-code") == "0"
+}
