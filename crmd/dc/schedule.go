@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // A transition counts as "terminated" if it was not aborted but still ended with actions
@@ -127,18 +128,31 @@ const maxFollowUps = 3
 // such instances on the node that a colocated resource prefers. Without the extra run, the
 // remaining moves would restart that resource at some later time, after an unrelated
 // event.
+//
+// Another run also follows the fencing of a node in maintenance, which frees its resources, and
+// the stop of a connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
-	started := false
+	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough
-		if a.Operation == "start" && a.Attr("CRM_meta_globally_unique") == "true" && r.ledger.State(id) == replan.Done {
-			started = true
-		}
+		unsettled = unsettled || needsFollowUp(a) && r.ledger.State(id) == replan.Done
 	}
 	switch {
-	case !started:
+	case !unsettled:
 		t.followUps = 0
 	case t.followUps < maxFollowUps && t.deferred == 0:
 		t.followUps++
-		t.schedule("an instance of a unique clone has started")
+		t.schedule("the last transition may have made further actions possible")
 	}
+}
+
+func needsFollowUp(a *graph.Action) bool {
+	switch a.Operation {
+	case "start":
+		return a.Attr("CRM_meta_globally_unique") == "true"
+	case "stop":
+		return a.OfConnection()
+	case "stonith":
+		return a.Attr("CRM_meta_replan") == "true"
+	}
+	return false
 }

@@ -95,7 +95,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 	why := ""
 	for _, rsc := range list {
 		forget := m.forgetResource
-		if m.keepsRemoteOnline(rsc) || m.keepsRemovedGuestKnown(rsc) {
+		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {
 			forget = m.forgetFailure
 		}
 		forget(rsc, func(v cib.Version, err error) {
@@ -128,11 +128,12 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// keepsRemovedGuestKnown reports whether the scheduler needs the history of rsc to know about a
-// guest node. That is the case if rsc is the guest's connection or container, rsc is no longer
-// configured, and the guest still runs resources. No probe would restore such a history. The result
-// is false after a failed stop, because deleting that record confirms that rsc is down.
-func (l *machine) keepsRemovedGuestKnown(rsc string) bool {
+// keepsGuestKnown reports whether the scheduler needs the history of rsc to know about a guest node
+// that still runs resources. That is the case if rsc is the guest's connection or container and is no
+// longer configured, because no probe would restore its history. It is also the case for a connection
+// that is still configured, because the guest may be removed before the probe. The result is false
+// after a failed stop, because deleting that record confirms that rsc is down.
+func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
 		return false
@@ -143,6 +144,9 @@ func (l *machine) keepsRemovedGuestKnown(rsc string) bool {
 	}
 	if !slices.ContainsFunc(l.Remotes(), isPart) {
 		return false
+	}
+	if r.Agent.IsConnection() {
+		return true
 	}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
 	if err != nil {

@@ -44,13 +44,15 @@ var errNotConnected = errors.New("the remote node is not connected")
 // is marked as leaving, and is kept until its connection is stopped.
 type remote struct {
 	*machine
-	guest     bool
-	shutsDown bool           // the remote daemon has asked to shut down
-	live      bool           // a session is open
-	shown     bool           // the node's state has been written to the CIB
-	strays    []string       // resources that may be active although the last snapshot had no result for them
-	held      []lrmd.Result  // connection results that are held back until the node's state is in the CIB
-	waiting   []*wire.Invoke // actions that wait for the first snapshot
+	guest      bool
+	address    string         // where the connection leads; see [status.ConnectionAddress]
+	releasedBy string         // see [status.ReleasedByAttr]
+	shutsDown  bool           // the remote daemon has asked to shut down
+	live       bool           // a session is open
+	shown      bool           // the node's state has been written to the CIB
+	strays     []string       // resources that may be active although the last snapshot had no result for them
+	held       []lrmd.Result  // connection results that are held back until the node's state is in the CIB
+	waiting    []*wire.Invoke // actions that wait for the first snapshot
 }
 
 // ensureAttached returns the attachment to a remote node, and creates the attachment if
@@ -68,6 +70,7 @@ func (l *Node) ensureAttached(name string) *remote {
 
 func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), guest: params["CRM_meta_container"] != ""}
+	r.address = status.ConnectionAddress(name, params)
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
 	r.mayWriteHistory = func() bool { return r.live }
 	r.afterRecord = l.continueSelfStop
@@ -167,6 +170,10 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			why := fmt.Sprintf("%s was fenced but may still run %s; reboot it, and then clean up the resource %s",
 				r.name, strings.Join(names, ", "), r.name)
 			l.onConnectionLost(r, why, false)
+			return
+		}
+		if l.isAnotherMachine(r, snap) {
+			l.onConnectionLost(r, "the new address of "+r.name+" leads to another machine, and the former one may still run resources", false)
 			return
 		}
 	}
@@ -343,6 +350,9 @@ func (l *Node) drainRemote(r *remote) {
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
 		if n := c.FindNode(r.name); n != nil && n.Connection != nil && !n.Connection.Is(status.Managed) {
 			l.Log(step.Info, "an unmanaged remote node is shutting down; its resources are not stopped", "node", r.name)
+			if self := c.FindNode(l.name); self != nil && self.Maintenance {
+				r.releasedBy = l.name
+			}
 			l.detachBeforeAction(r.name, "stop")
 			l.stopConnection(r.name)
 			return

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -34,7 +35,7 @@ func (l *Node) writeRemoteState(r *remote) {
 		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
 	}
 	whole := true
-	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false",
+	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
 		status.CleanDisconnectAttr, "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
@@ -53,6 +54,19 @@ func (l *Node) writeRemoteState(r *remote) {
 		if !r.leaving {
 			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
+	})
+}
+
+// isAnotherMachine reports whether a remote node's history shows active resources at another address,
+// none of which the machine at the present address knows. Its snapshot must not replace that history
+// before the node has been fenced.
+func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
+	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
+	if r.guest || recorded == "" || recorded == r.address || !l.Runs(r.name) || !l.Options.Bool("stonith-enabled") {
+		return false
+	}
+	return !slices.ContainsFunc(mayBeRunning(r.name, snap), func(rsc string) bool {
+		return history.Runs(history.Last(l.HistoryOf(r.name, rsc)))
 	})
 }
 
@@ -85,7 +99,8 @@ func (l *Node) erase(r *remote, part string) {
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
 // true if the connection was still working when it was closed.
 func (l *Node) writeDisconnected(r *remote, clean bool) {
-	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean))
+	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean),
+		status.ReleasedByAttr, r.releasedBy)
 	unprobed := l.unprobedOn(r)
 	if r.ready {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))

@@ -1,0 +1,194 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+)
+
+// beginNodeMaintenance sets the maintenance attribute of a cluster node.
+func (c *cluster) beginNodeMaintenance(n *simNode) {
+	c.modify("nodes", `<node id="`+n.name[4:]+`" uname="`+n.name+`"><instance_attributes id="upkeep">
+<nvpair id="upkeep-1" name="maintenance" value="true"/></instance_attributes></node>`)
+	c.runFor(5 * time.Second)
+}
+
+func (c *cluster) checkRemoteWasLeftAlone() {
+	c.t.Helper()
+	if c.fenced["far"] > 0 || c.runningOn("r0") != "far" {
+		c.fatalf("the healthy node far was fenced %d times, and r0 runs on %q", c.fenced["far"], c.runningOn("r0"))
+	}
+}
+
+func TestRemoteNodeSurvivesTheLossOfANodeDuringTheMoveOfItsConnection(t *testing.T) {
+	for _, action := range []string{"migrate_to", "migrate_from"} {
+		for _, lost := range []string{"source", "target"} {
+			t.Run(lost+" during "+action, func(t *testing.T) {
+				c := withEditedRemotes(t)
+				source := c.holderOf(c.remote("far"))
+				ends := map[string]int{"source": source, "target": (source + 1) % 3}
+				c.slow["far "+action] = 2 * time.Second
+				c.modify("constraints", `<rsc_location id="move" rsc="far" node="`+c.nodes[ends["target"]].name+`" score="5000"/>`)
+				c.runFor(time.Second)
+				c.crash(ends[lost])
+				c.runFor(2 * time.Minute)
+				c.checkRemoteWasLeftAlone()
+			})
+		}
+	}
+}
+
+func TestRemoteDaemonMayStopWhileItsHolderIsInMaintenance(t *testing.T) {
+	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
+		c := withEditedRemotes(t)
+		far := c.remote("far")
+		holder := c.nodes[c.holderOf(far)]
+		if maintained {
+			c.beginNodeMaintenance(holder)
+		}
+		announceShutdown(far)
+		for limit := c.now + time.Minute; far.far.holder != "" && c.now < limit; {
+			c.runFor(time.Millisecond)
+		}
+		c.cutRemote(far, time.Hour) // The daemon exits once it is released, and the machine keeps running.
+		if c.runFor(5 * time.Minute); c.fenced["far"] > 0 {
+			c.fatalf("far was fenced after an orderly stop of its daemon")
+		}
+		if maintained {
+			far.far.cut = false
+			c.modify("nodes", `<node id="`+holder.name[4:]+`"><instance_attributes id="upkeep"><nvpair id="upkeep-1" value="false"/></instance_attributes></node>`)
+			c.waitFor("a new connection", time.Minute, c.isPlacedOnRemotes)
+			c.checkRemoteWasLeftAlone()
+		}
+	})
+}
+
+// withAddressedRemote forms a cluster in which the connection to far has an address. The parameter "state"
+// changes along with it, because that is the only one that the simulated agents cannot reload.
+func withAddressedRemote(t *testing.T) *cluster {
+	t.Helper()
+	return withEditedRemotes(t, `<instance_attributes id="far-p">`, `<instance_attributes id="far-p">`+
+		`<nvpair id="far-a" name="server" value="192.0.2.1"/><nvpair id="far-s" name="state" value="192.0.2.1"/>`)
+}
+
+func (c *cluster) changeAddress(server string) {
+	c.modify("resources", `<primitive id="far"><instance_attributes id="far-p">`+
+		`<nvpair id="far-a" value="`+server+`"/><nvpair id="far-s" value="changed"/></instance_attributes></primitive>`)
+}
+
+// replaceRemote makes later connections lead to a new machine. The former machine keeps running.
+func (c *cluster) replaceRemote() {
+	former := c.remote("far")
+	former.name = "former"
+	if former.lrm.active["r0"] {
+		c.check.stop("r0", "far")
+		c.check.start("r0", former.name)
+	}
+	c.addRemote("far", "")
+}
+
+// The simulation's checker fails this test if r0 starts while it still runs on the former machine.
+func TestResourcesStopBeforeTheConnectionLeadsToAnotherMachine(t *testing.T) {
+	for _, name := range []string{"same machine", "another machine", "another machine and holder"} {
+		t.Run(name, func(t *testing.T) {
+			c := withAddressedRemote(t)
+			former := c.remote("far")
+			c.slow["far stop"], c.slow["far start"] = 100*time.Millisecond, 100*time.Millisecond
+			c.slow["r0 stop"] = time.Second
+			c.changeAddress("192.0.2.2")
+			if name == "another machine and holder" {
+				c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+former.far.holder+`" score="-INFINITY"/>`)
+			}
+			for limit := c.now + time.Minute; former.far.holder != "" && c.now < limit; {
+				c.runFor(time.Millisecond)
+			}
+			if name != "same machine" {
+				c.replaceRemote()
+			}
+			c.runFor(time.Minute)
+			c.checkRemoteWasLeftAlone()
+		})
+	}
+}
+
+func TestResourcesKeepRunningWhenTheConnectionRestartsWithTheSameAddress(t *testing.T) {
+	c := withAddressedRemote(t)
+	c.changeAddress("192.0.2.1")
+	c.runFor(time.Minute)
+	if c.checkRemoteWasLeftAlone(); c.countLogged("stopped r0") > 0 {
+		c.fatalf("r0 was stopped")
+	}
+}
+
+// The holder dies before it can empty the node, so its successor connects to the new address at once.
+func TestAnotherMachineIsRefusedWhileTheFormerOneRunsResources(t *testing.T) {
+	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
+		c := withAddressedRemote(t)
+		former := c.remote("far")
+		c.crash(c.holderOf(former))
+		c.changeAddress("192.0.2.2")
+		if !replaced {
+			c.runFor(time.Minute)
+			c.checkRemoteWasLeftAlone()
+			return
+		}
+		c.replaceRemote()
+		c.waitFor("fencing", 5*time.Minute, func() bool { return c.fenced["far"] > 0 })
+		c.crashRemote(former)
+		c.waitFor("recovery", time.Minute, c.allRunning)
+		if c.countLogged("leads to another machine") == 0 {
+			c.fatalf("the log does not name the cause")
+		}
+	})
+}
+
+func TestUnmanagedRemoteNodeSurvivesTheLossOfItsHolder(t *testing.T) {
+	withControl(t, "the connection is unmanaged", func(t *testing.T, unmanaged bool) {
+		c := withEditedRemotes(t)
+		if unmanaged {
+			c.setMeta("far", "is-managed", "false")
+		}
+		c.runFor(5 * time.Second)
+		c.crash(c.holderOf(c.remote("far")))
+		c.runFor(time.Minute)
+		c.cleanUp(crmd.CleanupRequest{Resource: "r2", Node: c.dc().name}) // Any event leads to a new plan.
+		c.runFor(time.Minute)
+		c.checkRemoteWasLeftAlone()
+	})
+}
+
+func TestConnectionIsRecoveredAfterItsHolderInMaintenanceIsFenced(t *testing.T) {
+	c := withEditedRemotes(t)
+	far := c.remote("far")
+	holder := c.nodes[c.holderOf(far)]
+	c.beginNodeMaintenance(holder)
+	c.crash(holder.i)
+	c.waitFor("fencing", time.Minute, func() bool { return c.fenced[holder.name] > 0 })
+	if took := c.waitFor("a new holder", time.Hour, func() bool { return far.far.holder != holder.name }); took > time.Minute {
+		c.fatalf("far was without a connection for %v", took)
+	}
+	c.runFor(time.Minute)
+	c.checkRemoteWasLeftAlone()
+}
+
+func TestResourceMovesAfterTheTargetOfItsMovingConnectionIsLost(t *testing.T) {
+	for _, action := range []string{"migrate_to", "migrate_from"} {
+		t.Run(action, func(t *testing.T) {
+			c := withEditedRemotes(t)
+			source := c.holderOf(c.remote("far"))
+			target := c.nodes[(source+1)%3]
+			c.slow["far "+action] = 2 * time.Second
+			c.modify("constraints", `<rsc_location id="move" rsc="far" node="`+target.name+`" score="5000"/>`)
+			c.runFor(time.Second)
+			c.crash(target.i)
+			c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="far" score="-INFINITY"/>`)
+			if c.runFor(2 * time.Minute); c.fenced["far"] > 0 || !c.allRunning() || c.runningOn("r0") == "far" {
+				c.fatalf("fenced: %v; r0 runs on %q", c.fenced, c.runningOn("r0"))
+			}
+		})
+	}
+}

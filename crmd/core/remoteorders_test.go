@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// bootWithEditedRemotes is like withEditedRemotes, but does not wait for the resources.
+func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
+	t.Helper()
+	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("")
+	c.config = strings.NewReplacer(edits...).Replace(c.config)
+	for i := range c.nodes {
+		c.boot(i)
+	}
+	return c
+}
+
+// The resource r2 stands for something that the connection needs, such as a route or the remote
+// node's virtual machine. It may not run on the remote node.
+func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
+	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
+		discovery := map[bool]string{false: "never", true: "always"}[probed]
+		c := bootWithEditedRemotes(t, "</constraints>", `<rsc_order id="ord" first="r2" then="far"/>
+<rsc_location id="ban" rsc="r2" node="far" score="-INFINITY" resource-discovery="`+discovery+`"/>
+<rsc_location id="home" rsc="r2" node="node3" score="100"/></constraints>`)
+		c.waitFor("start of all resources", 20*time.Minute, c.allRunning)
+	})
+}
+
+// The resource r2 stands for the storage of the guest's container. No constraint mentions the guest.
+func TestContainerDoesNotStartWithoutTheResourceThatItNeeds(t *testing.T) {
+	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
+		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>
+<rsc_location id="home" rsc="r2" node="node3" score="100"/><rsc_location id="host" rsc="vm" node="node2" score="100"/>`
+		if !allowed {
+			constraints += `<rsc_location id="ban" rsc="r2" node="inner" score="-INFINITY"/>`
+		}
+		c := bootWithEditedRemotes(t, `<rsc_location id="l1" rsc="r1" node="inner" score="1000"/>`, constraints)
+		c.waitFor("start", time.Minute, func() bool { return c.isIdle() && c.allConnected() && c.allRunning() })
+		c.slow["vm stop"] = 4 * time.Second
+		before := c.countLogged(" starts vm")
+		c.crash(2)
+		c.runFor(2 * time.Minute)
+		if starts := c.countLogged(" starts vm") - before; starts > 1 || c.runningOn("r2") == "" {
+			c.fatalf("vm was started %d times, and r2 runs on %q", starts, c.runningOn("r2"))
+		}
+	})
+}
+
+func TestOrdersBeforeAConnectionDoNotBlockTheStart(t *testing.T) {
+	const prefersFar = `<rsc_location id="pref" rsc="r2" node="far" score="100"/>`
+	for name, constraints := range map[string]string{
+		"direct":   `<rsc_order id="ord" first="r2" then="far"/>` + prefersFar,
+		"indirect": `<rsc_order id="ord" first="r2" then="vm"/><rsc_order id="ord2" first="vm" then="far"/>` + prefersFar,
+		"optional": `<rsc_order id="ord" first="r2" then="far" kind="Optional"/>` + prefersFar,
+		"one of a set": `<rsc_order id="ord"><resource_set id="set1" sequential="false" require-all="false"><resource_ref id="r2"/>
+<resource_ref id="vm"/></resource_set><resource_set id="set2"><resource_ref id="far"/></resource_set></rsc_order>` + prefersFar,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := bootWithEditedRemotes(t, "</constraints>", constraints+"</constraints>")
+			c.waitFor("start of all resources", time.Minute, func() bool { return c.isPlacedOnRemotes() && c.allRunning() })
+			if len(c.fenced) > 0 {
+				c.fatalf("fenced: %v", c.fenced)
+			}
+		})
+	}
+}
+
+func TestResourceThatRunsInAGuestIsLeftThereWhenItIsOrderedBeforeTheContainer(t *testing.T) {
+	c := withEditedRemotes(t)
+	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
+	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner but is ordered before") == 0 {
+		c.fatalf("r1 runs on %q, or there was no warning", c.runningOn("r1"))
+	}
+	c.crashRemote(c.remote("inner"))
+	c.waitFor("recovery", 2*time.Minute, func() bool { return c.isIdle() && c.allConnected() && c.allRunning() })
+}

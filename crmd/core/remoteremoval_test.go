@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+)
+
+func (c *cluster) deleteAndSettle(xpath string) {
+	c.dc().write(0, func(o *simNode) (cib.Version, error) { return o.apply(cib.Request{Op: cib.OpDelete, XPath: xpath}) })
+	c.runFor(5 * time.Second)
+}
+
+// The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
+func TestGuestIsNotForgottenWhenItIsRemovedRightAfterARefresh(t *testing.T) {
+	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
+		c := withEditedRemotes(t)
+		inner := c.remote("inner")
+		c.slow["vm stop"] = 18 * time.Second
+		c.cutRemote(inner, time.Hour)
+		c.waitFor("stop of the container", time.Minute, func() bool { return c.countLogged("executing - rsc:vm action:stop") > 0 })
+		c.cleanUp(crmd.CleanupRequest{Resource: "vm"})
+		if c.runFor(time.Millisecond); !early {
+			c.runFor(time.Minute)
+		}
+		c.deleteAndSettle("//nvpair[@id='vm-n']")
+		c.runFor(time.Minute)
+	})
+}
+
+func TestResourcesAreNotLockedToARemovedNode(t *testing.T) {
+	for _, rsc := range []string{"far", "vm"} {
+		withControl(t, "shutdown-lock and removal of "+rsc, func(t *testing.T, locks bool) {
+			c := withEditedRemotes(t)
+			if locks {
+				c.setClusterOption("shutdown-lock", "true")
+			}
+			c.deleteAndSettle("//primitive[@id='" + rsc + "']")
+			took := c.waitFor("start elsewhere", time.Hour, c.allRunning)
+			if took > time.Minute {
+				c.fatalf("the resource of the removed node was down for %v", took)
+			}
+		})
+	}
+}
