@@ -200,6 +200,14 @@ func (s *DirectStream) SendContext(ctx context.Context, m any) error {
 	return io.EOF
 }
 
+// ExpectBurst announces that several messages are about to be sent. The first is then batched with
+// the others instead of being written at once. It is still sent if no other message follows.
+func (s *DirectStream) ExpectBurst() {
+	s.w.mu.Lock()
+	defer s.w.mu.Unlock()
+	s.w.more = true
+}
+
 // RecvMsg receives a message. At the end of the stream, it returns io.EOF or a status
 // error.
 func (s *DirectStream) RecvMsg(m any) error {

@@ -256,6 +256,7 @@ type frameWriter struct {
 	pending []byte    // guarded by mu
 	spare   []byte    // guarded by mu; the previous pending buffer, for reuse
 	writing bool      // guarded by mu; a write is in progress or scheduled
+	more    bool      // guarded by mu; the next frame begins a burst
 	last    time.Time // guarded by mu; when the last frame was sent
 	err     error     // guarded by mu; the first write error
 }
@@ -365,13 +366,15 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		return err
 	}
+	more := w.more
+	w.more = false
 	if w.writing {
 		w.mu.Unlock()
 		return nil
 	}
 	w.writing = true
 	now := time.Now()
-	alone := now.Sub(w.last) > burst
+	alone := !more && now.Sub(w.last) > burst
 	w.last = now
 	if alone {
 		w.mu.Unlock()

@@ -43,6 +43,9 @@ type group struct {
 	read  *frame // buffer of the last event returned by Next, or nil
 }
 
+// Callers discover ExpectBurst by a type assertion.
+var _ interface{ ExpectBurst() } = (*group)(nil)
+
 // An event is a process group event that waits for the caller to read it. If message buffers are
 // reused, the frame field is the buffer that holds the message's body.
 type event struct {
@@ -274,6 +277,13 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 		return err
 	}
 	return g.sendDirect(ctx, body)
+}
+
+// ExpectBurst announces several calls of Multicast, so that their messages reach the daemon together.
+func (g *group) ExpectBurst() {
+	if g.direct != nil {
+		g.direct.ExpectBurst()
+	}
 }
 
 // endError returns nil while the caller is a member of the group. Afterwards, it
