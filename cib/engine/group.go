@@ -119,6 +119,10 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	}
 }
 
+// A burster is a group that can pass several messages to the messaging layer at once. Otherwise the
+// first message of a batch travels alone, and costs each replica a sync of its own.
+type burster interface{ ExpectBurst() }
+
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
 	writers, sent := 0, time.Duration(0) // number of writes in flight at the previous send, and when that send was
 	for {
@@ -133,6 +137,9 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 			bodies = e.collectBatch(ctx, bodies, writers)
 		}
 		writers, sent = int(e.requests.Load()), e.clk.Now()
+		if b, ok := g.(burster); ok && len(bodies) > 1 {
+			b.ExpectBurst()
+		}
 		for _, b := range bodies {
 			if err := g.Multicast(ctx, b); err != nil {
 				if ctx.Err() == nil {
@@ -148,13 +155,13 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 // collectBatch waits for more outgoing messages, so that they can be sent as one batch. It returns
 // when it has one message per writer, or after maxBatchDelay.
 func (e *Engine) collectBatch(ctx context.Context, bodies [][]byte, writers int) [][]byte {
-	t := e.clk.NewTimer(maxBatchDelay)
+	expired, t := after(e.clk, maxBatchDelay)
 	defer t.Stop()
 	for len(bodies) < writers {
 		select {
 		case <-e.out.more:
 			bodies = append(bodies, e.out.drain()...)
-		case <-t.C():
+		case <-expired:
 			return bodies
 		case <-ctx.Done():
 			return bodies

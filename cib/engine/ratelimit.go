@@ -15,7 +15,8 @@ import (
 // can be batched.
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
-	paceStep  = 10 * time.Millisecond // minimum interval between iterations after a burst
+	paceStep  = 10 * time.Millisecond // minimum interval between a watcher's iterations after a burst
+	diskStep  = 30 * time.Millisecond // the same for syncs that no reply is waiting for
 	// If at least batchThreshold writes are in flight, the sender waits up to maxBatchDelay
 	// for more messages so that it can batch them. After a pause of burstTimeout without
 	// messages, the next message is sent at once.
@@ -27,14 +28,14 @@ const (
 // A rateLimiter limits how often a goroutine's loop iterates. The zero value is ready to
 // use.
 type rateLimiter struct {
-	due time.Duration // when all iterations so far would end if each took paceStep
+	due time.Duration // when all iterations so far would end if each took one step
 }
 
 // reserve records one loop iteration and returns how long the caller should wait before
-// running it.
-func (p *rateLimiter) reserve(now time.Duration) time.Duration {
-	p.due = min(max(p.due, now), now+paceBurst*paceStep) + paceStep
-	return max(0, p.due-now-paceBurst*paceStep)
+// running it. After a burst, the iterations are one step apart.
+func (p *rateLimiter) reserve(now, step time.Duration) time.Duration {
+	p.due = min(max(p.due, now), now+paceBurst*step) + step
+	return max(0, p.due-now-paceBurst*step)
 }
 
 // sleepOrWake sleeps for d. It returns early if the wake-up channel delivers a value or ctx is
@@ -48,11 +49,18 @@ func sleepOrWake(ctx context.Context, clk clock.Clock, d time.Duration, sooner <
 		return
 	default:
 	}
-	t := clk.NewTimer(d)
+	expired, t := after(clk, d)
 	defer t.Stop()
 	select {
-	case <-t.C():
+	case <-expired:
 	case <-sooner:
 	case <-ctx.Done():
 	}
+}
+
+// after returns a channel that is closed once d has passed. It avoids [clock.Clock.NewTimer], because
+// setting one of the runtime's timers and waiting for it both wake additional threads.
+func after(clk clock.Clock, d time.Duration) (<-chan struct{}, clock.Timer) {
+	expired := make(chan struct{})
+	return expired, clk.AfterFunc(d, func() { close(expired) })
 }

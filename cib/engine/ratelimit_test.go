@@ -17,12 +17,12 @@ func TestRateLimiterAddsDelayOnlyAfterABurst(t *testing.T) {
 	now := time.Hour
 	for range 2 { // an idle period restores the burst allowance
 		for i := range paceBurst {
-			if wait := p.reserve(now); wait != 0 {
+			if wait := p.reserve(now, paceStep); wait != 0 {
 				t.Fatalf("turn %d waits %v", i, wait)
 			}
 		}
 		for range 1000 {
-			if wait := p.reserve(now); wait != paceStep {
+			if wait := p.reserve(now, paceStep); wait != paceStep {
 				t.Fatalf("a turn in a flood waits %v", wait)
 			}
 		}

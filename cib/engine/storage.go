@@ -64,12 +64,12 @@ func (e *Engine) saveAll() {
 		return
 	}
 	for e.scheduleRewrite(); ; {
-		t := e.clk.NewTimer(e.nextSaveDelay())
+		expired, t := after(e.clk, e.nextSaveDelay())
 		select {
 		case <-e.saves.more:
-			sleepOrWake(e.ctx, e.clk, e.disk.pace.reserve(e.clk.Now()), e.disk.awaited)
+			sleepOrWake(e.ctx, e.clk, e.disk.pace.reserve(e.clk.Now(), diskStep), e.disk.awaited)
 			e.takeQueued()
-		case <-t.C():
+		case <-expired:
 		case <-e.ctx.Done():
 			t.Stop()
 			e.saveAtShutdown()

@@ -149,7 +149,7 @@ func (w *watcher) next(ctx context.Context) (queuedChange, error) {
 		case <-w.more: // drop a wakeup for changes that were already read
 		default:
 		}
-		err, pause := w.broken, w.pace.reserve(w.all.clk.Now())
+		err, pause := w.broken, w.pace.reserve(w.all.clk.Now(), paceStep)
 		w.mu.Unlock()
 		if err != nil {
 			return queuedChange{}, err
