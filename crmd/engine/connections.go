@@ -49,7 +49,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 		if attempt == 0 {
 			e.cfg.Log.Warn("cannot join the controllers' group; retrying", "error", err.Error())
 		}
-		if !e.sleepBackoff(ctx, attempt) {
+		if !e.awaitMessaging(ctx, attempt) {
 			return
 		}
 	}
@@ -125,7 +125,7 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 		if w != nil {
 			_ = w.Close()
 		}
-		if !e.sleepBackoff(ctx, attempt) {
+		if !e.awaitMessaging(ctx, attempt) {
 			return
 		}
 	}

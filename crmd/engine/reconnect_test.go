@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/messaging"
+)
+
+// An absentBus refuses all calls, and notes the time of the first call after a given time.
+type absentBus struct {
+	messaging.Bus
+	back   time.Time
+	called chan time.Time
+}
+
+func (b *absentBus) refuse() error {
+	if now := time.Now(); !now.Before(b.back) && len(b.called) == 0 {
+		b.called <- now
+	}
+	return errors.New("connection refused")
+}
+
+func (b *absentBus) Join(context.Context, string) (messaging.Group, error) { return nil, b.refuse() }
+
+func (b *absentBus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
+	return nil, b.refuse()
+}
+
+// Without fencing, a node stops its resources if it has no messaging daemon for about a second. A
+// daemon that returns before then must not go unnoticed because the controller is backing off.
+func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
+	for name, connect := range map[string]func(*Engine, context.Context){
+		"group":  (*Engine).joinGroup,
+		"quorum": (*Engine).watchQuorum,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for absence := 10 * time.Millisecond; absence < 5*time.Second; absence += 190 * time.Millisecond {
+				synctest.Test(t, func(t *testing.T) {
+					bus := &absentBus{back: time.Now().Add(absence), called: make(chan time.Time, 1)}
+					e := New(Config{
+						Core:  view.DefaultConfig(1, "node1", func() string { return "id" }),
+						Bus:   bus,
+						Clock: clock.Runtime(),
+						Log:   slog.New(slog.DiscardHandler),
+					})
+					go connect(e, t.Context())
+					if late := (<-bus.called).Sub(bus.back); late > 50*time.Millisecond {
+						t.Errorf("after an absence of %v, the controller reconnected %v late", absence, late)
+					}
+				})
+			}
+		})
+	}
+}
