@@ -146,6 +146,7 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 // noteCutOff checks whether a received fencing history lists this node as cut off and not yet
 // unfenced. If so, it notifies package crmd/local.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
+	c.view.InheritCutOffs()
 	if !h.ListsCutOff {
 		c.node.OnFenceHistory()
 		return

@@ -56,6 +56,16 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	return len(devices) > 0
 }
 
+// recordCutOffs writes the cut_off attribute for the nodes that a DC of an earlier release has cut off.
+func (s *nodeStates) recordCutOffs() {
+	for _, n := range s.Peers.All() {
+		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"
+		if s.HaveQuorum && s.Record(n).AwaitsUnfencing && !n.Online() && !isRecorded && s.ShowsFenced(n) {
+			s.writer.writeStatus("fencing of "+n.Name, document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "true"))
+		}
+	}
+}
+
 // clearCutOff records in the CIB that a node which was cut off has been unfenced.
 func (s *nodeStates) clearCutOff(n *peer.Node) {
 	if n != nil && document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true" {

@@ -148,6 +148,7 @@ func (s *nodeStates) verifyCIB() {
 	s.lastQuorum = ""
 	s.joins.restoreMembers()
 	s.restoreRemoteStates()
+	s.recordCutOffs()
 	s.syncQuorum()
 	s.syncNodeStates()
 }

@@ -201,9 +201,7 @@ func (l *Node) OnCutOff() {
 // cut off. It is needed for peers of earlier releases, which send nothing but their
 // history.
 func (l *Node) OnFenceHistory() {
-	history := l.Fences.Shown(l.name)
-	last := slices.IndexFunc(history, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })
-	if last >= 0 && history[last].Action != "on" && l.hasStrays() && l.CutsOff(history[last].Device) {
-		l.resetAfterFencing(straysWhy)
+	if l.WasLastCutOff(l.name) {
+		l.OnCutOff()
 	}
 }

@@ -18,6 +18,29 @@ func (c *Cluster) MayUnfence() bool {
 	return c.HaveQuorum && (c.Quorum.Quorate || c.ignoresQuorum()) && c.Rival() == ""
 }
 
+// ShowsFenced reports whether the CIB shows a cluster node as a fencing leaves it: down and without a history.
+func (c *Cluster) ShowsFenced(n *peer.Node) bool {
+	return document.Get(c.NodeState(n.UUID()), "expected") == "down" && !c.HasHistory(n.UUID())
+}
+
+// InheritCutOffs marks the nodes that await unfencing according to the fencing history. If a DC of an
+// earlier release has cut a node off, the history is the only record of it. InheritCutOffs never
+// removes a mark, so clearing the history later loses nothing.
+func (c *Cluster) InheritCutOffs() {
+	for _, n := range c.Peers.All() {
+		if n.Name != "" && c.ShowsFenced(n) && c.WasLastCutOff(n.Name) {
+			c.Record(n).AwaitsUnfencing = true
+		}
+	}
+}
+
+// WasLastCutOff reports whether the latest success against a node in the fencing history cut it off.
+func (c *Cluster) WasLastCutOff(name string) bool {
+	events := c.Fences.Shown(name)
+	last := slices.IndexFunc(events, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })
+	return last >= 0 && events[last].Action != "on" && c.CutsOff(events[last].Device)
+}
+
 func (c *Cluster) ignoresQuorum() bool { return c.Options.Text("no-quorum-policy") == "ignore" }
 
 // Rival returns the name of an absent node whose partition may be running resources at the same
