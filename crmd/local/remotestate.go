@@ -36,7 +36,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	}
 	whole := true
 	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
-		status.CleanDisconnectAttr, "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
+		status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
 		if !whole || err != nil {
@@ -99,8 +99,11 @@ func (l *Node) erase(r *remote, part string) {
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
 // true if the connection was still working when it was closed.
 func (l *Node) writeDisconnected(r *remote, clean bool) {
-	state := view.RemoteState(r.name, "in_ccm", "false", status.CleanDisconnectAttr, strconv.FormatBool(clean),
-		status.ReleasedByAttr, r.releasedBy)
+	state := view.RemoteState(r.name, "in_ccm", "false")
+	if l.HasHistory(r.name) {
+		document.Add(state, "lrm", "id", r.name, status.CleanDisconnectAttr, strconv.FormatBool(clean),
+			status.ReleasedByAttr, r.releasedBy)
+	}
 	unprobed := l.unprobedOn(r)
 	if r.ready {
 		document.Set(state, status.UnprobedAttr, strings.Join(unprobed, " "))
@@ -133,8 +136,10 @@ func (l *Node) unprobedOn(r *remote) []string {
 // noteFailedConnect clears a guest node's clean-disconnect flag after a failed attempt to
 // reconnect. The guest then counts as lost.
 func (l *Node) noteFailedConnect(name string) {
-	if document.Get(l.NodeState(name), status.CleanDisconnectAttr) == "true" {
-		l.ownWrite(statusUpdate(view.RemoteState(name, status.CleanDisconnectAttr, "false")), nil)
+	if document.Get(document.Child(l.NodeState(name), "lrm"), status.CleanDisconnectAttr) == "true" {
+		state := view.RemoteState(name)
+		document.Add(state, "lrm", "id", name, status.CleanDisconnectAttr, "false")
+		l.ownWrite(statusUpdate(state), nil)
 	}
 }
 

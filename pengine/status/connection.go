@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Attributes of the node_state of a remote or guest node.
+// Attributes in the status of a remote or guest node.
 const (
-	// AddressAttr holds the [ConnectionAddress] of the machine that the node's history describes.
+	// AddressAttr, on node_state, holds the [ConnectionAddress] of the machine that the node's history describes.
 	AddressAttr = "address"
 	// ReleasedByAttr names the cluster node in maintenance that held the connection when the remote
-	// daemon shut down without stopping its resources.
+	// daemon shut down without stopping its resources. Like [CleanDisconnectAttr], it belongs to the lrm element.
 	ReleasedByAttr = "released_by"
 )
 
@@ -60,7 +60,7 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 // were left running, so the node must not be fenced for them.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
-		name := document.Get(state, ReleasedByAttr)
+		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
 		if name == "" || value.True(document.Get(state, "in_ccm")) {
 			continue
 		}

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// CleanDisconnectAttr is an attribute of a guest's node_state. It is true if the guest's connection
-// was working when it was stopped, and no attempt to connect has ended since.
+// CleanDisconnectAttr is an attribute of a guest's lrm element. It is true if the guest's connection
+// was working when it was stopped, and no attempt to connect has ended since. A holder of any release
+// replaces that element when it connects, so the attribute cannot outlive the next connection.
 const CleanDisconnectAttr = "clean_disconnect"
 
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
@@ -37,7 +38,7 @@ func (c *Cluster) canReconnect(n *Node) bool {
 		return false
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
-	return value.True(document.Get(state, CleanDisconnectAttr)) && n.hasActiveHistory(c)
+	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr)) && n.hasActiveHistory(c)
 }
 
 // markReconnecting makes the cluster reconnect to remote nodes that still run resources although

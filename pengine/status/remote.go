@@ -16,6 +16,17 @@ import (
 // resources that may have been active without any history when the node was last connected or disconnected.
 const UnprobedAttr = "unprobed"
 
+// unprobedOn returns the resources in a node's [UnprobedAttr] that are still configured and still have no
+// result there. The list alone may be out of date, because a holder of an earlier release never updates it.
+func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
+	isPending := func(op *etree.Element) bool { return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending }
+	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
+		ops, _, _ := SortedHistory(c.History(n.Name, id))
+		hasResult := len(ops) > 0 && !slices.ContainsFunc(ops, isPending)
+		return hasResult || c.FindResource(StripInstance(id), MatchBasename) == nil
+	})
+}
+
 // AwaitsConnection reports whether a remote node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.

@@ -4,7 +4,6 @@
 package status
 
 import (
-	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -106,7 +105,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
 		if !n.RemoteFenced && !n.RemoteAbsent {
-			n.Unprobed = strings.Fields(document.Get(e, UnprobedAttr))
+			n.Unprobed = c.unprobedOn(n, e)
 		}
 		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (value.True(document.Get(e, "in_ccm")) || len(n.Unprobed) > 0)
 		return
