@@ -17,14 +17,11 @@ import (
 // restarted its messaging daemon, so its attributes are kept for a grace period. They are deleted if
 // the node does not return in time, returns with another controller, or is fenced.
 
-// bootIDAttr is the transient attribute that names the boot to which a node's transient attributes belong.
-const bootIDAttr = "#boot-id"
-
 // hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were
 // set. The attributes outlive a boot if no DC saw the node leave and return, while a CIB daemon on
 // another node kept the status section.
 func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
-	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), bootIDAttr))
+	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), nodes.BootIDAttr))
 }
 
 // startExpiry starts the grace period for a node's transient attributes.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -94,7 +95,7 @@ func (j *joins) syncMemberAttrs(m messaging.MemberID, n *peer.Node) {
 	if j.Seen.Attr(n.UUID(), "#feature-set") != j.features[m] {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "#feature-set", Value: j.features[m]}, nil)
 	}
-	if boot := j.Record(n).LastBoot(); boot != "" && j.Seen.Attr(n.UUID(), bootIDAttr) != boot {
-		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: bootIDAttr, Value: boot}, nil)
+	if boot := j.Record(n).LastBoot(); boot != "" && j.Seen.Attr(n.UUID(), nodes.BootIDAttr) != boot {
+		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: nodes.BootIDAttr, Value: boot}, nil)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -66,6 +67,7 @@ func (l *Node) Proceed() {
 	}
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
+	l.dropOutdatedBootID()
 	l.compareRemotes()
 	if l.watchdog.timerSet {
 		l.publishWatchdog() // the watchdog's state must be in the CIB before any resource starts here
@@ -88,6 +90,19 @@ func (l *Node) Proceed() {
 	}
 	l.sendConfirm(id, false, cib.Version{})
 	l.Input(fsa.InNotDC, "joined") // has no effect if this node is the DC
+}
+
+// bootAttrSince is the first protocol version whose DC maintains [nodes.BootIDAttr].
+const bootAttrSince = 3
+
+// dropOutdatedBootID deletes the ID of an earlier boot from this node's transient attributes when it
+// joins a DC that neither deletes those attributes nor updates the ID. Otherwise a later DC would also
+// delete the attributes of the present boot, such as promotion scores.
+func (l *Node) dropOutdatedBootID() {
+	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
+	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {
+		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: nodes.BootIDAttr, Delete: true}})
+	}
 }
 
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
