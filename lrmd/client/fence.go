@@ -222,9 +222,14 @@ func (d *Devices) Reset(ctx context.Context) error {
 }
 
 // Feed asks the executor to feed the watchdog and returns the watchdog's name. A timeout
-// of 0 disarms the watchdog.
+// of 0 disarms the watchdog. The executor does not feed the watchdog after the deadline of ctx.
 func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error) {
-	resp, err := c.api.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)})
+	req := &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)}
+	if deadline, ok := ctx.Deadline(); ok {
+		now := clock.Boottime()
+		req.Deadline = durationpb.New(now.Now() + deadline.Sub(now.Wall()))
+	}
+	resp, err := c.api.Feed(ctx, req)
 	return resp.GetName(), c.errs.FromStatus(err)
 }
 

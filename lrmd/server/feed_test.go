@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/quorate/quorate/internal/clock"
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
@@ -24,4 +25,24 @@ func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, _ = s.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(5 * time.Second)}) // nobody receives the answer
+}
+
+// A paused executor may handle a request before it reads the cancellation.
+func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
+	for _, tt := range []struct {
+		timeout, left time.Duration
+		want          bool
+	}{{time.Second, time.Hour, true}, {time.Second, -time.Millisecond, false}, {0, -time.Millisecond, true}} {
+		var s service
+		called := false
+		s.power.Feed = func(time.Duration) (string, error) {
+			called = true
+			return "", nil
+		}
+		deadline := durationpb.New(clock.Boottime().Now() + tt.left)
+		_, err := s.Feed(t.Context(), &lrmdv1.FeedRequest{Timeout: durationpb.New(tt.timeout), Deadline: deadline})
+		if called != tt.want || (err == nil) != tt.want {
+			t.Errorf("%+v: the device was used: %t; error: %v", tt, called, err)
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/server/wire"
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
@@ -91,9 +92,16 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
 }
 
-// Feed feeds the watchdog.
-func (s *service) Feed(_ context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
-	name, err := s.power.Feed(req.GetTimeout().AsDuration())
+// Feed feeds the watchdog unless the request is out of date. A late feed would postpone a reset
+// that the other nodes are waiting for. The context alone cannot show that, because gRPC counts its
+// timeout from when the request is read. A late request to disarm the watchdog is still valid.
+func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
+	timeout := req.GetTimeout().AsDuration()
+	late := req.GetDeadline() != nil && clock.Boottime().Now() > req.GetDeadline().AsDuration()
+	if timeout != 0 && (late || ctx.Err() != nil) {
+		return nil, fmt.Errorf("feed the watchdog: %w", context.DeadlineExceeded)
+	}
+	name, err := s.power.Feed(timeout)
 	return &lrmdv1.FeedResponse{Name: name}, err
 }
 

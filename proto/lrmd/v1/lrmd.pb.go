@@ -1530,7 +1530,9 @@ func (*AlertResponse) Descriptor() ([]byte, []int) {
 type FeedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Zero disarms the watchdog.
-	Timeout       *durationpb.Duration `protobuf:"bytes,1,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout *durationpb.Duration `protobuf:"bytes,1,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The reading of CLOCK_BOOTTIME after which the watchdog must not be fed. Older controllers omit it.
+	Deadline      *durationpb.Duration `protobuf:"bytes,2,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1568,6 +1570,13 @@ func (*FeedRequest) Descriptor() ([]byte, []int) {
 func (x *FeedRequest) GetTimeout() *durationpb.Duration {
 	if x != nil {
 		return x.Timeout
+	}
+	return nil
+}
+
+func (x *FeedRequest) GetDeadline() *durationpb.Duration {
+	if x != nil {
+		return x.Deadline
 	}
 	return nil
 }
@@ -1827,9 +1836,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0f\n" +
-	"\rAlertResponse\"B\n" +
+	"\rAlertResponse\"y\n" +
 	"\vFeedRequest\x123\n" +
-	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\"\n" +
+	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x125\n" +
+	"\bdeadline\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\"\"\n" +
 	"\fFeedResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"8\n" +
 	"\fVouchRequest\x12\x14\n" +
@@ -1929,37 +1939,38 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	32, // 23: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
 	33, // 24: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
 	33, // 25: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	5,  // 26: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	7,  // 27: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	9,  // 28: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 29: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	13, // 30: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	15, // 31: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	16, // 32: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	17, // 33: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	19, // 34: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	21, // 35: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	23, // 36: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	25, // 37: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	27, // 38: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 39: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 40: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 41: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 42: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	14, // 43: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	18, // 44: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	18, // 45: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	18, // 46: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	20, // 47: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	22, // 48: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	24, // 49: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	26, // 50: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	28, // 51: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	39, // [39:52] is the sub-list for method output_type
-	26, // [26:39] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	33, // 26: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	5,  // 27: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	7,  // 28: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	9,  // 29: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	11, // 30: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	13, // 31: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	15, // 32: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	16, // 33: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	17, // 34: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	19, // 35: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	21, // 36: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	23, // 37: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	25, // 38: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	27, // 39: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 40: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 41: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 42: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 43: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	14, // 44: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	18, // 45: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	18, // 46: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	18, // 47: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	20, // 48: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	22, // 49: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	24, // 50: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	26, // 51: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	28, // 52: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	40, // [40:53] is the sub-list for method output_type
+	27, // [27:40] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
