@@ -125,7 +125,7 @@ func (c *Core) reconcile(replaced bool) {
 			e = nodes.Entry{Remote: true, Up: inRing == "true"}
 			e.Down = !e.Up && document.Get(state, "absent") == "true"
 		}
-		e.Active = e.Down && v.Runs(id)
+		e.Active = e.Down && c.mayRun(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
 		// A DC of an older release does not clear the cut_off attribute, so the attribute
@@ -159,5 +159,9 @@ func (c *Core) showsIdle(uuid string) bool {
 	if !v.HasHistory(uuid) {
 		return document.Get(v.NodeState(uuid), "expected") == "down"
 	}
-	return !v.Runs(uuid)
+	return !c.mayRun(uuid)
 }
+
+// mayRun reports whether the CIB shows a resource that may be active on a node. A resource that is
+// migrating to the node appears only in the history of its source.
+func (c *Core) mayRun(uuid string) bool { return c.view.Runs(uuid) || c.view.IsMigrationTarget(uuid) }

@@ -61,9 +61,11 @@ func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 // wasLost reports whether a node left the ring unexpectedly and is not yet shown as down
 // in the CIB. The CIB must say that such a node is expected to be a member, even if the
 // status section was lost. Otherwise the scheduler would assume that the absent node was
-// shut down cleanly.
+// shut down cleanly. A node that left with active resources counts as lost too once its entry
+// is gone, because nothing shows those resources any more.
 func (s *nodeStates) wasLost(n *peer.Node) bool {
-	return s.Record(n).Is(nodes.Lost) && document.Get(s.NodeState(n.UUID()), "expected") != "down"
+	r, state := s.Record(n), s.NodeState(n.UUID())
+	return r.Is(nodes.Lost) && document.Get(state, "expected") != "down" || r.Is(nodes.Detached) && !n.Ring && state == nil
 }
 
 // needsState reports whether a node must have an entry in the status section. If a node
