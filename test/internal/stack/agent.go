@@ -201,6 +201,10 @@ func (r *agentRun) applyEarlyEffects() {
 			w.checkStop(r.m, s, "stop")
 			s.stopping = true
 		}
+	case "migrate_to":
+		if r.spec != nil {
+			w.onMigrationBegun(r)
+		}
 	}
 	peer := w.machine(op.Params["CRM_meta_migrate_target"])
 	if peer == r.m {

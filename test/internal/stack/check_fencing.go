@@ -21,6 +21,9 @@ const causeExpiry = 15 * time.Second
 // maxJoinTime is how long a node may need to join and write its history after rings have merged.
 const maxJoinTime = time.Second
 
+// orderlyShutdown is the reason why a machine that has left cleanly is known to be down.
+const orderlyShutdown = "it was shut down in an orderly way"
+
 // A fencingStatus holds the facts that decide whether the cluster may fence a machine.
 type fencingStatus struct {
 	cause         string        // why the machine may be fenced; "" if it is a healthy member
@@ -45,6 +48,10 @@ type fencingStatus struct {
 	// armedWithQuorum is set once the machine has fed its watchdog in a partition with quorum.
 	// Before that, the cluster cannot have a record of the watchdog.
 	armedWithQuorum bool
+
+	// incoming holds the latest migrate_to agent of each resource that has begun to migrate to the machine. The entry
+	// stays until an agent on the machine has found out whether the resource arrived, or has stopped it.
+	incoming map[string]*agentRun
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
@@ -161,14 +168,35 @@ func (w *world) onCleanLeave(b *bus) {
 	st := &m.fencingStatus
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
 	if len(m.services) == 0 && !connected && st.lastingCause == "" && reported {
-		w.recordKnownDown(m, b, "it was shut down in an orderly way")
+		w.recordKnownDown(m, b, orderlyShutdown)
+	}
+}
+
+// onMigrationBegun records that a resource may arrive on a cluster node.
+func (w *world) onMigrationBegun(r *agentRun) {
+	target := w.machine(r.op.Params["CRM_meta_migrate_target"])
+	if target == nil || target.remote != nil {
+		return
+	}
+	if target.fencingStatus.incoming == nil {
+		target.fencingStatus.incoming = map[string]*agentRun{}
+	}
+	target.fencingStatus.incoming[r.op.Resource] = r
+}
+
+// settleMigration records a successful operation that may end the doubt about an incoming resource.
+func (st *fencingStatus) settleMigration(op lrmd.Op) {
+	run := st.incoming[op.Resource]
+	if run != nil && (run.over || !run.m.on || run.m.bootedAt > run.began) &&
+		slices.Contains([]string{"probe", "stop", "migrate_from"}, actionName(op)) {
+		delete(st.incoming, op.Resource)
 	}
 }
 
 func (w *world) onRemoteCleanLeave(m, holder *machine) {
 	w.noteFencingCause(m, "it has left")
 	if len(m.services) == 0 && m.fencingStatus.lastingCause == "" && holder.procs[controllerDaemon].running() {
-		w.recordKnownDown(m, holder.bus, "it was shut down in an orderly way")
+		w.recordKnownDown(m, holder.bus, orderlyShutdown)
 	}
 }
 
@@ -215,6 +243,9 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if actionName(op) == "probe" {
 		m.fencingStatus.probedAt[op.Resource], m.fencingStatus.hasUnaccountedServices = w.now, false
+	}
+	if ok && res.Status == lrmd.StatusDone {
+		m.fencingStatus.settleMigration(op)
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
@@ -307,6 +338,8 @@ func (w *world) checkFencing(by, target *machine) {
 	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
 		return !slices.Contains(st.knownDownBy, c)
 	})
+	// A clean exit says nothing about a resource that another node has sent, even if it never arrived.
+	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0)
 	noun := "a node"
 	if target.remote != nil {
 		noun = "a remote node"
