@@ -152,6 +152,8 @@ type simNode struct {
 	waits      string // what the node's shutdown last reported waiting for
 	replies    map[step.Token]error
 	far        *remoteState // set for a remote node
+	lease      step.Lease   // the lease that is kept for the next controller
+	leaseGen   int          // the boot that kept the lease
 	feeds      int          // counts the feeds of the watchdog
 	noWatchdog bool
 	sbd        simMailbox
@@ -285,6 +287,9 @@ func (n *simNode) startCRM() {
 	cfg.Cluster = "sim"
 	if n.c.bootIDs {
 		cfg.BootID = fmt.Sprintf("%s-boot-%d", n.name, n.gen)
+	}
+	if n.leaseGen == n.gen {
+		cfg.Lease = n.lease
 	}
 	n.core = New(cfg, n.c.time())
 	n.handleEvent(step.Quorum{View: n.c.view(n)})

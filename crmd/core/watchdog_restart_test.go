@@ -6,6 +6,8 @@ package core
 import (
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/crmd/step"
 )
 
 // The ring delivers nothing until it has noticed the loss of a node. A controller that is restarted
@@ -31,5 +33,28 @@ func TestWatchdogIsFedAfterAControllerRestartWhileTheRingReforms(t *testing.T) {
 				c.fatalf("%d resets", c.resets)
 			}
 		})
+	}
+}
+
+func TestRestartedControllerDoesNotExtendTheLease(t *testing.T) {
+	const token = 10 * time.Second
+	c := armedCluster(t, watchdogConfig())
+	c.setRingTimeouts(token)
+	c.pinToNode3()
+	n := c.nodes[2]
+	c.isolateSilently(n, time.Hour)
+	until := n.lease.Until
+	for c.resets == 0 {
+		if c.now > until+6*time.Second {
+			c.fatalf("no reset, although the lease ended at %v", until)
+		}
+		c.killCRM(2, time.Hour)
+		c.runFor(100 * time.Millisecond)
+		if c.resets == 0 {
+			n.startCRM()
+			n.delayRingInput(time.Hour)
+			n.handleEvent(step.RingTimeouts{Token: token, Consensus: token * 6 / 5})
+			c.runFor(3 * time.Second)
+		}
 	}
 }

@@ -24,6 +24,7 @@ func (n *simNode) feed(e step.Feed) {
 		return
 	}
 	n.feeds++
+	n.lease, n.leaseGen = e.Lease, n.gen
 	gen, feeds := n.gen, n.feeds
 	n.deliverLater("feed", 0, step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"})
 	n.c.after(e.Timeout, func() {

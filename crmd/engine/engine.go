@@ -67,6 +67,8 @@ type Config struct {
 	// Vouch tells the executor whether the node may keep running without its SBD disks. It returns the name of the
 	// program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
+	// KeepLease stores the lease for the next controller of this boot. It may be nil.
+	KeepLease func(step.Lease)
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)

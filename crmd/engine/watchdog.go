@@ -24,21 +24,34 @@ func (e *Engine) feed(x step.Feed) {
 	if e.leaving.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, feedLimit)
+	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
+	if left <= 0 {
+		e.cfg.Log.Warn("the decision to feed the watchdog is out of date; the watchdog is not fed", "late_by", -left)
+		return
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
-			e.cfg.Log.Error("resources are active without quorum; the watchdog is not fed", "resets_within", x.Timeout)
+			e.cfg.Log.Error("resources may be active without quorum; the watchdog is not fed", "resets_within", x.Timeout)
 			return
 		}
 	}
 	name, err := e.cfg.Feed(ctx, x.Timeout)
 	e.post(step.Fed{Timeout: x.Timeout, Name: name, Err: err})
+	e.keepLease(x.Lease)
+}
+
+func (e *Engine) keepLease(l step.Lease) {
+	if e.cfg.KeepLease != nil {
+		e.cfg.KeepLease(l)
+	}
 }
 
 func (e *Engine) disarm() {
 	e.feeding.Lock()
 	defer e.feeding.Unlock()
+	defer e.keepLease(step.Lease{})
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
 	if _, err := e.cfg.Feed(ctx, 0); err != nil {

@@ -48,7 +48,20 @@ const minLease = 2 * feedInterval
 // hasValidLease reports whether this node's lease is valid. A valid lease means that
 // the other nodes have recently received this node's messages.
 func (l *Node) hasValidLease() bool {
-	return l.hasLeaseYoungerThan(min(leaseLength(l.Timeouts), l.lease.limit))
+	return l.Now.Mono < l.usableLease().Until
+}
+
+// usableLease returns the lease, shortened to what the ring's timeouts and this node's record allow.
+func (l *Node) usableLease() step.Lease {
+	e := &l.lease
+	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
+}
+
+// inheritLease continues the lease of an earlier controller of this boot. No echo returns while the ring
+// forms again, so a controller that is restarted during that pause could not feed the watchdog otherwise.
+// The other nodes wait for the end of that lease anyway.
+func inheritLease(old step.Lease) lease {
+	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }
 
 // recordedLease returns the lease length that the CIB records for this node. The other nodes wait

@@ -91,14 +91,16 @@ func (l *Node) continueDeparture() {
 	if d == nil {
 		return
 	}
-	needsWatchdog := l.leavesResources() && l.isReliedOn(byWatchdog)
+	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
+	unseen := !l.hasQuorum() && l.isArmed() && l.mayMissArrival()
+	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
 	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {
 		return
 	}
 	needsSBD = needsSBD && !l.hasOutlastedQuorum()
 	if needsWatchdog || needsSBD {
-		l.Log(step.Error, "this node is leaving with active resources, and no quorum has confirmed that it knows; "+
+		l.Log(step.Error, "this node is leaving while resources may be active, and no quorum has confirmed that it knows; "+
 			"the watchdog stays armed and will reset the machine")
 	}
 	disarm := !needsWatchdog && l.releaseWatchdog()

@@ -53,6 +53,7 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
+	l.lease = inheritLease(c.Cfg.Lease)
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
@@ -106,6 +107,7 @@ func (l *Node) Configured() {
 	l.runDeferred()
 	l.scheduleDeviceChecks()
 	l.configureSBD()
+	l.noteMigratableResources()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
 		// Take over the watchdog state from the CIB, because a killed controller may have left the

@@ -19,6 +19,7 @@ import (
 
 // OnInvoke executes an action that the DC has ordered for this node, or for a remote node that it holds.
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
+	l.noteMigrationOrder(m)
 	if m.To != l.Cfg.Self {
 		return
 	}

@@ -37,11 +37,13 @@ type watchdog struct {
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
-	starving  bool          // the watchdog is not fed because the lease has expired
+	withheld  string        // the last logged reason for not feeding the watchdog, or ""
 	inherited bool          // an earlier controller may have armed the watchdog
 	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
+	// resourcesMigrate is set once this controller knows that live migrations are possible.
+	resourcesMigrate bool
 	// orders holds the orders to fence this node by its watchdog whose cause still holds.
 	orders []wire.FenceRun
 	// timedOutWaits holds, for each fencing target, the start time of a wait for its watchdog
@@ -150,13 +152,25 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 	l.requestEcho()
 	runs := l.mayHoldResources()
 	unproven := !l.hasValidLease() && (runs || l.isConnected() && l.Quorum.Quorate)
-	starving := unproven && l.lease.until > 0 && l.Now.Mono > w.fedAt+2*feedInterval
-	if starving && !w.starving {
-		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "timeout", w.armed)
+	switch {
+	case w.isBeingFenced(): // The order has been logged.
+	case unproven:
+		l.logWithheldFeed("no recent proof that a quorum hears this node")
+	case l.mustAwaitOffer():
+		l.logWithheldFeed("the DC has not invited this restarted controller to join")
+	default:
+		w.withheld = ""
+		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono, Lease: l.usableLease()})
 	}
-	w.starving = starving
-	if !w.isBeingFenced() && !unproven && !l.mustAwaitOffer() {
-		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
+}
+
+// logWithheldFeed logs why the watchdog is not fed. It ignores the short gaps that are normal, for example
+// while a new controller waits for its first echoes.
+func (l *Node) logWithheldFeed(why string) {
+	w := &l.watchdog
+	if w.armed > 0 && why != w.withheld && l.Now.Mono > max(w.fedAt, l.Started)+2*feedInterval {
+		w.withheld = why
+		l.Log(step.Error, why+"; the watchdog is not fed", "timeout", w.armed)
 	}
 }
 

@@ -84,7 +84,7 @@ func (l *Node) GiveUpShutdown() {
 
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool {
-	return !l.ready || l.hasStrays() || len(l.unacknowledged)+len(l.accepted) > 0 || l.anyActive()
+	return !l.ready || l.hasStrays() || len(l.unacknowledged)+len(l.accepted) > 0 || l.anyActive() || l.mayMissArrival()
 }
 
 // holdsOnlyUnmanaged reports whether resources may be active here and all of them are unmanaged.

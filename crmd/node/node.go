@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
@@ -83,6 +84,8 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	}
 	cfg.Core = coreConfig(st, host)
 	cfg.Core.BootID = bootID(env.Paths)
+	lease := &leaseFile{path: filepath.Join(env.Paths.RunDir(), "watchdog-lease"), boot: cfg.Core.BootID, log: env.Log}
+	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
 	devices := &lrmdclient.Devices{
 		Client: below.executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),

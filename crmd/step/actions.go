@@ -148,6 +148,10 @@ type (
 		// that the node has quorum. A hung messaging daemon would not report a loss of
 		// quorum by itself.
 		IfQuorate bool
+		// DecidedAt is the time of the decision. A feed that comes too long after it must be dropped.
+		DecidedAt time.Duration
+		// Lease is the current lease. It is kept for the next controller of this boot.
+		Lease Lease
 	}
 	// Alert runs an alert agent in the background.
 	Alert struct{ Call alerts.Call }

@@ -32,6 +32,8 @@ type Config struct {
 	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
+	// Lease is the last lease of an earlier controller of this boot, if that controller did not disarm the watchdog.
+	Lease step.Lease
 	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
 	// Grace is how long the DC waits for a controller to be restarted while its node is in the ring. After that,

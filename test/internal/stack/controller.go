@@ -63,7 +63,7 @@ func startController(p *process) *controller {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
 		if !c.m.oldRelease {
-			cfg.BootID = c.m.bootID()
+			cfg.BootID, cfg.Lease = c.m.bootID(), c.m.lease
 		}
 		c.core = core.New(cfg, c.time())
 		c.deliver(quorumStream, step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5})
@@ -330,6 +330,7 @@ func (c *controller) feed(a step.Feed) {
 	case !c.m.procs[executorDaemon].running():
 		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Err: errUnavailable})
 	default:
+		c.m.lease = a.Lease
 		c.m.feedWatchdog(a.Timeout)
 		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Name: "/dev/watchdog"})
 	}
@@ -345,6 +346,7 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	c.after(c.w.randomBetween(time.Millisecond, 5*time.Millisecond), func() {
 		if c.m.procs[executorDaemon].running() {
 			if a.Disarm {
+				c.m.lease = step.Lease{}
 				c.m.feedWatchdog(0)
 			}
 			c.m.executor.forget("")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -60,6 +61,7 @@ type machine struct {
 	disk          cibDisk
 	snapshot      cibSnapshot
 	journal       journalFile
+	lease         step.Lease  // the lease that is kept for the next controller of this boot
 	watchdog      int         // counts the times that the watchdog was fed or disarmed
 	agents        []*agentRun // the running agents, including those whose executor has died
 	services      map[string]*service
@@ -95,6 +97,7 @@ func (m *machine) powerOn() {
 	m.w.logf(m, "boots")
 	m.on, m.bootedAt = true, m.w.now
 	m.boots++
+	m.lease = step.Lease{}
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
 	m.journal, m.snapshot, m.agents = journalFile{clock: &m.w.clock}, cibSnapshot{}, nil
 	m.w.onBoot(m)
