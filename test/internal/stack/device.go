@@ -15,6 +15,25 @@ import (
 type device struct {
 	fault string // "fails", "hangs" or "lies"
 	until time.Duration
+	// seenBoots holds the latest boot of each node that another node has met in the controllers' group.
+	seenBoots map[sighting]int
+}
+
+// A sighting is an ordered pair of nodes whose controllers have been in the same group.
+type sighting struct{ by, of *machine }
+
+// noteControllers records that the members of the controllers' group have met each other's current boots.
+func (d *device) noteControllers(members []*member) {
+	if d.seenBoots == nil {
+		d.seenBoots = map[sighting]int{}
+	}
+	for _, by := range members {
+		for _, of := range members {
+			if of.client.alive() {
+				d.seenBoots[sighting{by.bus.m, of.bus.m}] = of.bus.m.boots
+			}
+		}
+	}
 }
 
 var errDevice = errors.New("the power switch does not answer")
@@ -46,6 +65,7 @@ func (c *controller) runFence(a step.RunFence) {
 			return
 		}
 		run := agentStart{by: c.m, target: target, at: w.now, controller: target.controller}
+		run.seenBoot = w.device.seenBoots[sighting{c.m, target}]
 		fault := w.device.faultAt(w.now)
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
 		w.checkFencing(c.m, target)
@@ -75,11 +95,13 @@ type agentStart struct {
 	by, target *machine
 	at         time.Duration
 	controller *controller // the target's controller at that moment
+	seenBoot   int         // the latest boot of the target that the fencing node had met by then
 }
 
 // isFencingInconclusive reports whether a fence agent's success leaves the cluster unsure that
 // the target is down. That is possible only if the target has rejoined since the agent began.
-// There are two cases.
+// A new boot counts as soon as its controller is in the group, even if other daemons are still
+// starting. There are two cases.
 //
 // In the first case, nodes other than the target have also joined or left. The current DC may then
 // never have seen the fencing operation, or may have abandoned it.
@@ -91,7 +113,8 @@ func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus
 	returned := st.recoveredAt > run.at || st.healthySince == 0 && m.isHealthy()
-	if m.remote != nil || !returned {
+	metNewBoot := w.device.seenBoots[sighting{run.by, m}] != run.seenBoot
+	if m.remote != nil || !returned && !metNewBoot {
 		return false
 	}
 	for peer, at := range run.by.fencingStatus.peerChangedAt {

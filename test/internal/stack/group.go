@@ -89,6 +89,9 @@ func (r *ring) membersOf(g group) []*member {
 // missed messages, so it is reported as having left and rejoined.
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
+	if g == controllerGroup && len(members) > 0 {
+		members[0].bus.w.device.noteControllers(members)
+	}
 	for _, to := range members {
 		change := &messaging.ConfigChange{Ring: r.id}
 		stayed := func(m *member) bool {
