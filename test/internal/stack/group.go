@@ -34,9 +34,6 @@ type member struct {
 // daemon dies.
 func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
-	if m.group == controllerGroup && b.m.looping[controllerDaemon].until > b.w.now {
-		b.w.forcedJoins++
-	}
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}
 	b.onExit(func() { m.client.post(groupStream, lost) })
 	m.client.onExit(func() {

@@ -62,7 +62,6 @@ type world struct {
 
 	ids         int
 	transitions int
-	forcedJoins int // how often a controller entered the group during its injected crash loop; each may need a transition
 	trace       io.Writer
 	failure     *Failure
 	finished    bool
@@ -81,7 +80,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 	w.begin()
 	for events := 0; w.failure == nil && !w.finished; events++ {
 		w.advance()
-		if events > maxEvents || w.transitions > maxTransitions+w.forcedJoins {
+		if events > maxEvents || w.transitions > maxTransitions {
 			w.fail("G4", "the cluster spins", "%d transitions and %d events", w.transitions, events)
 		}
 	}
