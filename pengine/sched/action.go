@@ -384,16 +384,23 @@ func (s *scheduler) updateRunnable(a *action) {
 
 // order adds an ordering so that the action "first" runs before the action "then". It
 // returns false if no ordering was added, for example because the ordering already exists.
+//
+// In Pacemaker, an ordering hides all later ones that share a flag with it, so an optional order
+// can hide a mandatory one. That is kept only for a CIB that comes from Pacemaker.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false
 	}
+	var existing relation
 	for _, o := range first.after {
-		if o.action == then && o.rel&rel != 0 {
-			return false
+		if o.action == then {
+			existing |= o.rel
 		}
 	}
 	s := first.s
+	if existing&rel != 0 && !(rel.strengthens(existing) && s.c.IsRunByQuorate()) {
+		return false
+	}
 	first.after = append(first.after, s.newEdge(then, rel))
 	then.before = append(then.before, s.newEdge(first, rel))
 	return true

@@ -35,10 +35,7 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 			}
 			a.clearFlagDueTo(optional, then)
 			ch |= changedFirst
-			s.update(a)
-			for _, v := range slices.Backward(a.after) {
-				s.update(v.action)
-			}
+			a.require()
 		}
 	}
 	return ch
@@ -48,20 +45,124 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 // that they need. It returns false for all other actions and for a live migration. It also returns
 // false if a clone keeps at least one instance in the role.
 func (a *action) removesRole() bool {
-	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
+	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
+}
+
+// losesRole reports whether the scheduled stops or demotions, depending on the task, leave no
+// complete instance of the resource started or promoted.
+func (r *rsc) losesRole(task string) bool {
+	ending := false
+	for _, instance := range r.roleHolders() {
+		keeps := true
+		for _, p := range instance.primitives() {
+			has := len(p.ActiveOn) > 0 && (task == taskStop || p.Role == status.RolePromoted)
+			loses := has && slices.ContainsFunc(p.findTask(task, nil, false), (*action).interruptsResource)
+			ending, keeps = ending || loses, keeps && has && !loses
+		}
+		if keeps {
+			return false
+		}
+	}
+	return ending
+}
+
+// restoresRoleFor reports whether an action starts or promotes a clone or bundle that first loses
+// that role on all nodes, and whether the action "then" belongs to another resource. Pacemaker
+// considers only the clone's instance on the node of "then", so a dependent resource runs on while
+// the only promoted instance moves to a third node.
+func (a *action) restoresRoleFor(then *action) bool {
+	if a.rsc == nil || a.rsc.Variant < status.Clone || then.rsc == nil || then.rsc.Top(true) == a.rsc.Top(true) ||
+		!a.s.c.IsRunByQuorate() {
 		return false
 	}
-	ending, staying := false, false
-	for _, r := range a.rsc.primitives() {
-		if len(r.ActiveOn) == 0 || a.task == taskDemote && r.Role != status.RolePromoted {
+	switch instanceTask(a) {
+	case taskStart, taskStarted:
+		return a.rsc.losesRole(taskStop)
+	case taskPromote, taskPromoted:
+		return a.rsc.losesRole(taskDemote)
+	}
+	return false
+}
+
+// settleCollectiveOrders evaluates the mandatory orders that involve a group, clone or bundle again
+// until they require no further action. The flags of such a resource's pseudo actions are derived
+// on demand, so a restart that one order causes does not reach the next order by itself.
+func (s *scheduler) settleCollectiveOrders() {
+	for before := -1; s.c.IsRunByQuorate(); {
+		required := 0
+		for _, a := range s.actions {
+			if !a.is(optional) {
+				required++
+			}
+		}
+		if required <= before {
+			return
+		}
+		before = required
+		for _, then := range s.actions {
+			s.updateCollectiveOrders(then)
+		}
+	}
+}
+
+func (s *scheduler) updateCollectiveOrders(then *action) {
+	found := false
+	for _, in := range then.before {
+		first := in.action
+		if in.rel&relMandatory == 0 || first.rsc == nil || then.rsc == nil || first.rsc.Top(true) == then.rsc.Top(true) {
 			continue
 		}
-		ends := slices.ContainsFunc(r.findTask(a.task, nil, false), func(own *action) bool {
-			return !own.is(optional) && !own.is(migratable) && own.is(runnable)
-		})
-		ending, staying = ending || ends, staying || !ends
+		found = found || first.rsc.Variant != status.Primitive || then.rsc.Variant != status.Primitive
+		if in.rel.is(relFirstImpliesThen) && first.restoresRoleFor(then) {
+			first.rsc.promoteAfterRestart()
+		}
 	}
-	return ending && (!staying || a.rsc.Variant < status.Clone)
+	if found {
+		s.update(then)
+	}
+}
+
+// promoteAfterRestart requires the promotion of each instance that is demoted only because an
+// ordering restarts it. Pacemaker leaves that promotion to the next transition, so the resources
+// that depend on it are not restarted.
+func (r *rsc) promoteAfterRestart() {
+	for _, p := range r.primitives() {
+		if !slices.ContainsFunc(p.findTask(taskDemote, nil, false), (*action).interruptsResource) {
+			continue
+		}
+		for _, a := range p.findTask(taskPromote, nil, false) {
+			if a.is(optional | runnable) {
+				a.require()
+			}
+		}
+	}
+}
+
+// require makes an optional action required, and propagates the change.
+func (a *action) require() {
+	a.clear(optional)
+	a.s.update(a)
+	for _, v := range slices.Backward(a.after) {
+		a.s.update(v.action)
+	}
+}
+
+// interruptsResource reports whether a primitive's stop or demotion will run and is not part of a
+// live migration. The stop on the source of a completed migration is part of it.
+func (a *action) interruptsResource() bool {
+	return a.is(runnable) && !a.is(optional) && !a.is(migratable) && a.rsc.activeOn(a.node)
+}
+
+// roleHolders returns the resources of which at least one must have a role for r to have it. These
+// are the instances of a clone or bundle, and otherwise r itself.
+func (r *rsc) roleHolders() []*rsc {
+	switch {
+	case r.bundle != nil && r.bundle.child != nil:
+		return r.bundle.child.children
+	case r.Variant >= status.Clone:
+		return r.instances()
+	}
+	return []*rsc{r}
 }
 
 // primitives returns the resource itself if it is a primitive, and otherwise its primitive

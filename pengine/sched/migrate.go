@@ -4,6 +4,8 @@
 package sched
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -11,7 +13,43 @@ import (
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
-		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node())
+		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
+		!slices.Contains(r.s.noMigration, r.ID)
+}
+
+// impossibleMigrations returns the IDs of the resources whose migration the finished graph can
+// neither complete nor replace with a stop and a start. There are two cases:
+//   - The orderings have canceled a half-finished migration. The graph then lacks the stop on the
+//     target.
+//   - A migration waits for itself, for example because it needs the start of a prerequisite that
+//     cannot stop until the resource has left.
+//
+// Pacemaker uses such graphs as they are. For compatibility, the result is empty for a CIB that
+// comes from Pacemaker.
+func (s *scheduler) impossibleMigrations() []string {
+	var ids []string
+	for _, a := range s.actions {
+		if a.task != taskMigrateFrom || a.node == nil || !a.rsc.canMigrate(a.rsc.CurrentNode()) || !s.c.IsRunByQuorate() {
+			continue
+		}
+		s.walk++
+		if a.rsc.MigrationTarget != nil && !a.is(inGraph) || s.hasGraphInput(a, a) {
+			ids = append(ids, a.rsc.ID)
+		}
+	}
+	return ids
+}
+
+// hasGraphInput reports whether an action is a direct or indirect input of action a in the finished
+// graph. The caller has to increment s.walk first.
+func (s *scheduler) hasGraphInput(a, input *action) bool {
+	if a.walk == s.walk || !a.is(inGraph) {
+		return false
+	}
+	a.walk = s.walk
+	return slices.ContainsFunc(a.before, func(in *orderingEdge) bool {
+		return in.graph && (in.action == input || s.hasGraphInput(in.action, input))
+	})
 }
 
 // willGuestRestart reports whether the node is a running guest that will be stopped and then
@@ -92,38 +130,68 @@ func (s *scheduler) orderMigrations(o *ordering) {
 	if o.first == nil || o.then == nil || o.first == o.then || o.first.hasAncestor(o.then) || o.then.hasAncestor(o.first) {
 		return
 	}
-	m1, m2 := o.first.Is(status.Migratable), o.then.Is(status.Migratable)
-	if !m1 && !m2 {
+	if !o.first.hasFlagInTree(status.Migratable) && !o.then.hasFlagInTree(status.Migratable) {
 		return
 	}
 	t1, t2 := taskOf(o.firstAction, o.firstKey), taskOf(o.thenAction, o.thenKey)
+	switch {
+	case t2 == taskStart && o.appliesToMembersOf(o.then):
+		for _, m := range o.then.primitives() {
+			orderMigrationsOf(o.first, t1, m, t2)
+		}
+	case t1 == taskStop && o.appliesToMembersOf(o.first):
+		for _, m := range o.first.primitives() {
+			if m.MigrationTarget != nil {
+				// It is too late to delay the migration, but the prerequisite's stop can cancel it.
+				orderTasks(m, t1, o.then, t2, o.rel)
+			} else {
+				orderMigrationsOf(m, t1, o.then, t2)
+			}
+		}
+	default:
+		orderMigrationsOf(o.first, t1, o.then, t2)
+	}
+}
+
+// appliesToMembersOf reports whether the ordering has to be applied to the migrations of a group's
+// members or a clone's instances. Pacemaker looks for migrations only on the group or clone itself,
+// which has none.
+func (o *ordering) appliesToMembersOf(r *rsc) bool {
+	return (r.Variant == status.Group || r.Variant == status.Clone) && o.rel&relMandatory != 0 &&
+		r.hasFlagInTree(status.Migratable) && r.s.c.IsRunByQuorate()
+}
+
+// orderMigrationsOf adds the orderings of migration actions that follow from ordering task t1 of
+// one resource before task t2 of another.
+func orderMigrationsOf(first *rsc, t1 string, then *rsc, t2 string) {
+	m1, m2 := first.Is(status.Migratable), then.Is(status.Migratable)
 	rel := relOrdered
 	switch {
 	case t1 == taskStart && t2 == taskStart:
 		if m1 && m2 {
-			orderTasks(o.first, taskMigrateFrom, o.then, taskMigrateTo, rel)
+			orderTasks(first, taskMigrateFrom, then, taskMigrateTo, rel)
 		}
 		if m2 {
 			if m1 {
 				rel |= relIfFirstUnmigratable
 			}
-			orderTasks(o.first, taskStart, o.then, taskMigrateTo, rel)
+			orderTasks(first, taskStart, then, taskMigrateTo, rel)
 		}
 	case !m2:
 	case t1 == taskStop && t2 == taskStop:
 		if m1 {
 			rel |= relIfFirstUnmigratable
 		}
-		orderTasks(o.first, taskStop, o.then, taskMigrateTo, rel)
-		if o.then.MigrationTarget != nil {
-			orderTasks(o.first, taskStop, o.then, taskMigrateFrom, rel)
+		orderTasks(first, taskStop, then, taskMigrateTo, rel)
+		if then.MigrationTarget != nil {
+			orderTasks(first, taskStop, then, taskMigrateFrom, rel)
 		}
 	case t1 == taskPromote && t2 == taskStart:
-		orderTasks(o.first, taskPromote, o.then, taskMigrateTo, rel)
+		orderTasks(first, taskPromote, then, taskMigrateTo, rel)
 	case t1 == taskDemote && t2 == taskStop:
-		orderTasks(o.first, taskDemote, o.then, taskMigrateTo, rel)
-		if o.then.MigrationTarget != nil {
-			orderTasks(o.first, taskDemote, o.then, taskMigrateFrom, rel)
+		orderTasks(first, taskDemote, then, taskMigrateTo, rel)
+		if then.MigrationTarget != nil {
+			orderTasks(first, taskDemote, then, taskMigrateFrom, rel)
 		}
 	}
 }

@@ -38,7 +38,17 @@ const (
 	relThenCancelsFirst
 )
 
+// relMandatory contains the flags that distinguish mandatory orders from optional ones.
+const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFirstBlocks | relAsymmetric
+
 func (r relation) is(o relation) bool { return r&o == o }
+
+// strengthens reports whether r is a mandatory order that demands more than the existing relation.
+// The implicit orderings of a group's members lack relOrdered and do not count: in an unordered
+// group, they would make the restart of one member restart all others.
+func (r relation) strengthens(existing relation) bool {
+	return r.is(relOrdered) && !existing.is(r&relMandatory)
+}
 
 // ordering is an ordering constraint that is applied after all actions have been created.
 // Each side of the ordering is given either as a specific action, or as a resource and an
@@ -100,6 +110,7 @@ func (s *scheduler) applyOrderings() {
 	for _, v := range slices.Backward(s.actions) {
 		s.update(v)
 	}
+	s.settleCollectiveOrders()
 	s.dropInvalidOrderings()
 	s.breakConnectionCycles()
 	s.connectBeforeProbing()
@@ -319,6 +330,9 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 		first = first.completionAction()
 	}
 	if first == in.action {
+		if in.rel.is(relFirstImpliesThen) && first.restoresRoleFor(then) {
+			thenNode = nil // the dependent resource restarts wherever it runs
+		}
 		*ch |= s.updatePair(first, then, first.flagsFor(thenNode), then.flagsFor(firstNode), in)
 	} else if order(first, then, in.rel) {
 		*ch |= changedThen

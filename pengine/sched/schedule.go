@@ -50,27 +50,34 @@ type Result struct {
 // Schedule computes the transition that brings the cluster to its configured state.
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
+	var noMigration []string
+	// The loop ends because each round names other nodes or resources.
 	for {
-		s, err := runStages(in, set)
+		s, err := runStages(in, set, noMigration)
 		if err != nil {
 			return nil, err
 		}
-		lost := s.nodesNotReconnected()
-		if len(lost) == 0 {
+		if lost := s.nodesNotReconnected(); len(lost) > 0 {
+			// Schedule again, and this time treat these nodes as lost.
+			set.NoReconnect += " " + strings.Join(lost, " ")
+			continue
+		}
+		impossible := s.impossibleMigrations()
+		if len(impossible) == 0 {
 			return s.result(), nil
 		}
-		// Schedule again, and this time treat these nodes as lost. The loop ends because each
-		// round names other nodes.
-		set.NoReconnect += " " + strings.Join(lost, " ")
+		// Schedule again, and this time stop and start these resources.
+		noMigration = append(noMigration, impossible...)
 	}
 }
 
-func runStages(in Input, set status.Settings) (*scheduler, error) {
+func runStages(in Input, set status.Settings, noMigration []string) (*scheduler, error) {
 	c, err := status.Unpack(in.CIB, set)
 	if err != nil {
 		return nil, err
 	}
 	s := newScheduler(c, in)
+	s.noMigration = noMigration
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
 		s.processIntents,

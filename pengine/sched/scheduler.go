@@ -34,6 +34,7 @@ type scheduler struct {
 	simpleNodeNames bool                // node names are unique and there are no guest nodes
 	orderings       []*ordering         // ordering constraints that applyOrderings will process
 	locations       []*location         // in the order in which they were unpacked
+	noMigration     []string            // IDs of the resources that an earlier round could not migrate
 	scores          []Line
 	notes           []string
 	graph           *graph.Graph

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package pengine_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// An orderedPair is a cluster of three nodes with a mandatory order from resource "a" to resource
+// "b". Both prefer node1, and are promoted there if they are promotable.
+type orderedPair struct {
+	t    *testing.T
+	root *etree.Element
+	// Resource "b" may have the role dependent only while "a" has the role needed on some node.
+	needed, dependent status.Role
+}
+
+func pairPrimitive(id string, meta ...string) string {
+	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Stateful">%s`+
+		`<operations><op id="%[1]s-monitor" name="monitor" interval="10s"/></operations></primitive>`,
+		id, nvpairsXML("meta_attributes", id+"-meta", meta...))
+}
+
+func pairGroup(id, prefix string, meta ...string) string {
+	return `<group id="` + id + `">` + pairPrimitive(prefix+"1", meta...) + pairPrimitive(prefix+"2", meta...) + `</group>`
+}
+
+func pairClone(id, child string, meta ...string) string {
+	return `<clone id="` + id + `">` + nvpairsXML("meta_attributes", id+"-meta", meta...) + child + `</clone>`
+}
+
+// newOrderedPair returns a cluster in which nothing runs yet. The constraints in "more" precede
+// the order.
+func newOrderedPair(t *testing.T, resources, firstAction, thenAction, more string) *orderedPair {
+	var nodes, states string
+	for i := 1; i <= 3; i++ {
+		score := fmt.Sprint(10 - i)
+		nodes += fmt.Sprintf(`<node id="%d" uname="node%[1]d">%s</node>`, i,
+			nvpairsXML("instance_attributes", fmt.Sprint("n", i), "master-a1", score, "master-b1", score))
+		states += fmt.Sprintf(`<node_state id="%d" uname="node%[1]d" in_ccm="true" crmd="online" join="member" expected="member"/>`, i)
+	}
+	root := parse(t, fmt.Sprintf(`<cib crm_feature_set="3.20.5" validate-with="pacemaker-4.0" epoch="1" num_updates="0"
+admin_epoch="0" have-quorum="1" dc-uuid="3"><configuration><crm_config>%s</crm_config><nodes>%s</nodes>
+<resources><primitive id="fence" class="stonith" type="fence_dummy"/>%s</resources><constraints>%s
+<rsc_order id="order" first="a" first-action="%s" then="b" then-action="%s"/>
+<rsc_location id="prefer-a" rsc="a" node="node1" score="50"/><rsc_location id="prefer-b" rsc="b" node="node1" score="50"/>
+</constraints></configuration><status>%s</status></cib>`,
+		nvpairsXML("cluster_property_set", "options", "dc-version", "2.1.5-quorate"),
+		nodes, resources, more, firstAction, thenAction, states))
+	roles := map[string]status.Role{"start": status.RoleStarted, "promote": status.RolePromoted}
+	return &orderedPair{t, root, roles[firstAction], roles[thenAction]}
+}
+
+// transition executes one transition, and checks the order after each action.
+func (p *orderedPair) transition() *walk {
+	p.t.Helper()
+	w := newWalk(p.root, unpack(p.t, p.root), schedule(p.t, p.root))
+	w.invariants = []invariant{{"order", func(w *walk, _ *graph.Action, _ *status.Resource) string { return p.violation(w) }}}
+	if err := w.run(); err != nil {
+		p.t.Fatal(err)
+	}
+	if why := p.violation(w); why != "" {
+		p.t.Fatalf("%s\nsteps:\n%s", why, strings.Join(w.trace, "\n"))
+	}
+	return w
+}
+
+// settle executes transitions until only pseudo actions are left.
+func (p *orderedPair) settle() {
+	p.t.Helper()
+	for range maxTransitionsToStabilize + 1 {
+		synapses := p.transition().g.Synapses
+		if !slices.ContainsFunc(synapses, func(s *graph.Synapse) bool { return s.Actions[0].Kind != graph.PseudoEvent }) {
+			return
+		}
+	}
+	p.t.Fatal("the cluster does not become stable")
+}
+
+// isFirstAvailable reports whether all primitives of "a" have the needed role. Those of a clone must
+// have it on the same node, whereas the members of a group migrate one at a time.
+func (p *orderedPair) isFirstAvailable(w *walk) bool {
+	completeOn := func(nodes ...string) bool {
+		return !slices.ContainsFunc(w.primitivesOf("a"), func(r *status.Resource) bool {
+			return !slices.ContainsFunc(nodes, func(n string) bool { return w.roles[placement{historyName(r), n}] >= p.needed })
+		})
+	}
+	if w.c.FindResource("a", status.MatchExact).Variant == status.Group {
+		return completeOn("node1", "node2", "node3")
+	}
+	return completeOn("node1") || completeOn("node2") || completeOn("node3")
+}
+
+func (p *orderedPair) violation(w *walk) string {
+	if p.isFirstAvailable(w) {
+		return ""
+	}
+	for at, role := range w.roles {
+		if strings.HasPrefix(at.rsc, "b") && role >= p.dependent {
+			return fmt.Sprintf("%s is %s on %s although a is %s nowhere", at.rsc, role, at.node, p.needed)
+		}
+	}
+	return ""
+}
+
+func (p *orderedPair) disableFirst() {
+	for e := range document.Children(document.At(p.root, "configuration", "resources"), "") {
+		if document.ID(e) == "a" {
+			setPair(e, "meta_attributes", "a-meta", "target-role", "Stopped")
+		}
+	}
+}
+
+func (p *orderedPair) ban(id string) {
+	document.Add(document.At(p.root, "configuration", "constraints"), "rsc_location",
+		"id", "ban", "rsc", id, "node", "node1", "score", "-INFINITY")
+}
+
+func TestCollectiveDoesNotMigrateAheadOfItsPrerequisite(t *testing.T) {
+	for name, b := range map[string]string{
+		"primitive": pairPrimitive("b", "allow-migrate", "true"),
+		"group":     pairGroup("b", "b", "allow-migrate", "true"),
+		"clone":     pairClone("b", pairPrimitive("b1", "allow-migrate", "true"), "clone-max", "1"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newOrderedPair(t, pairPrimitive("a")+b, "start", "start",
+				`<rsc_colocation id="beside" rsc="b" with-rsc="a" score="INFINITY"/>`)
+			p.settle()
+			setTransient(simulate.NodeState(p.root, "node1", ""), "standby", "true")
+			p.settle()
+		})
+	}
+}
+
+func TestPromotedInstanceIsDemotedBeforeItsPrerequisiteStops(t *testing.T) {
+	for name, a := range map[string]string{"primitive": pairPrimitive("a"), "clone": pairClone("a", pairPrimitive("a1"))} {
+		t.Run(name, func(t *testing.T) {
+			p := newOrderedPair(t, a+pairClone("b", pairPrimitive("b1"), "promotable", "true"), "start", "promote", "")
+			p.settle()
+			p.disableFirst()
+			p.settle()
+		})
+	}
+}
+
+func TestDependentStopsWhileTheOnlyInstanceMoves(t *testing.T) {
+	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
+		t.Run(action, func(t *testing.T) {
+			p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), meta...)+pairPrimitive("b"), action, "start", "")
+			p.settle()
+			p.ban("a")
+			p.settle()
+		})
+	}
+}
+
+// The only instance runs on another node than the dependent resource, and restarts because of a
+// third resource. The position of the resources in the configuration must not matter.
+func TestDependentStopsWhileAnOrderRestartsTheOnlyInstance(t *testing.T) {
+	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
+		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {
+			for _, then := range []string{"start", action} {
+				t.Run(action+"/"+sequence+"/"+then, func(t *testing.T) {
+					xml := map[byte]string{'a': pairClone("a", pairPrimitive("a1"), meta...), 'b': pairPrimitive("b"), 'c': pairPrimitive("c")}
+					p := newOrderedPair(t, xml[sequence[0]]+xml[sequence[1]]+xml[sequence[2]], action, "start",
+						`<rsc_order id="c-first" first="c" then="a" first-action="start" then-action="`+then+`"/>`+
+							`<rsc_location id="prefer-c" rsc="c" node="node1" score="50"/>`)
+					p.ban("b")
+					p.settle()
+					p.failOnFirstNode("c")
+					p.settle()
+				})
+			}
+		}
+	}
+}
+
+func TestUnorderedGroupRestartsOnlyTheFailedMember(t *testing.T) {
+	a := `<group id="a">` + nvpairsXML("meta_attributes", "a-meta", "ordered", "false") + pairPrimitive("a1") + pairPrimitive("a2") + `</group>`
+	p := newOrderedPair(t, a+pairPrimitive("b"), "start", "start", "")
+	p.settle()
+	p.failOnFirstNode("a2")
+	if w := p.transition(); w.took("a1_stop") {
+		t.Errorf("a1 was stopped:\n%s", strings.Join(w.trace, "\n"))
+	}
+}
+
+func TestPromotedInstanceIsDemotedBeforeAMemberOfAPromotedGroup(t *testing.T) {
+	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"), "promotable", "true")+
+		pairClone("b", pairPrimitive("b1"), "promotable", "true"), "promote", "promote", "")
+	p.settle()
+	if err := injectEvents(p.root, simulate.Injections{Ops: []string{"a2_monitor_10000@node1=1"}}); err != nil {
+		t.Fatal(err)
+	}
+	p.settle()
+}
+
+func TestOptionalOrderDoesNotHideAMandatoryOne(t *testing.T) {
+	p := newOrderedPair(t, pairPrimitive("a")+pairPrimitive("b"), "start", "start",
+		`<rsc_order id="optional" first="a" then="b" kind="Optional"/>`)
+	p.disableFirst()
+	p.settle()
+}
