@@ -29,6 +29,7 @@ type Core struct {
 	table   attrs.Table
 	results resultCache // results of recent requests that have an ID
 	grants  grants
+	doubts  doubts
 	record  record
 
 	supported  protocol.Range // protocol versions that this replica supports
@@ -112,6 +113,7 @@ type storage struct {
 	promiseAt  uint64 // index of the Persist for the proposed term; 0 after the promise is sent
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
+	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket
 }
@@ -377,7 +379,8 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.ringID = ch.Ring
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
-		c.resume = nil // the ring has changed since the snapshot, or this node's stack was restarted
+		// The ring has changed since the snapshot, or this node's stack was restarted.
+		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
 		c.negotiated.refused = nil // an excluded member may have been upgraded, or only excluded members remain

@@ -33,7 +33,9 @@ func (c *Core) installMerged(ch choice) {
 		status.Done.dropConfigWrites()
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
-	c.grants = status.Grants.updatedFrom(root, "")
+	own := c.grants
+	c.grants, c.doubts = status.Grants.updatedFrom(root, ""), status.Doubts
+	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 
 	old := c.root

@@ -144,6 +144,7 @@ type statusPart struct {
 	Dampen  map[string]time.Duration `codec:"d,omitempty"`
 	Done    *resultCacheWire         `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
+	Doubts  doubts                   `codec:"u,omitempty"`
 	// Config is the digest of the configuration to which the results in Done refer.
 	Config string `codec:"c,omitempty"`
 }

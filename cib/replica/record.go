@@ -76,7 +76,7 @@ type record struct {
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
 	// The Voter flag is set if this replica has stored the document during an election [term] with
-	// a majority. All other fields of the replication record are equal on all members of a group.
+	// a majority. All other fields except Granted are equal on all members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
 	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
@@ -90,6 +90,9 @@ type record struct {
 	// The Denied field counts the ticket revocations that a replica applied without knowing that
 	// the ticket was granted (see [denials]).
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
+	// Granted lists the tickets that this replica holds. It is stored only so that the log can name
+	// the tickets that a restart has lost. It is never sent, and never restores a grant.
+	Granted grants `codec:"-" json:"granted,omitempty"`
 
 	// The fields Written and Last change with each write, so they are stored in Mark.Head.
 	Written stamp   `codec:"w" json:"-"`

@@ -316,6 +316,9 @@ func (w *simCluster) handle(n *node, ev Event) {
 			w.answered(n, a)
 		case *Notice:
 			n.log = append(n.log, a.Name)
+			if len(a.Attrs) > 0 && a.Attrs[0] == "ticket" {
+				n.log = append(n.log, fmt.Sprint(a.Attrs))
+			}
 			if a.Level == 2 {
 				w.t.Fatalf("node %d: %s %v", n.id, a.Name, a.Attrs)
 			}

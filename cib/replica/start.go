@@ -55,8 +55,13 @@ func Start(cfg Config) *Core {
 	c.record, c.mark = rec, rec.mark()
 	c.seed, c.watchesRing = shortHash(cfg.Seed), true
 	var saved savedStatus
-	if cfg.SnapshotAge >= 0 && cfg.SnapshotAge <= MaxSnapshotAge && decode(cfg.Snapshot, &saved) == nil {
-		c.resume = &saved
+	switch {
+	case decode(cfg.Snapshot, &saved) != nil:
+		c.former = formerGrants{rec.Granted, noSnapshot}
+	case cfg.SnapshotAge < 0 || cfg.SnapshotAge > MaxSnapshotAge:
+		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
+	default:
+		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
 	}
 	return c
 }
@@ -86,7 +91,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Ring:    c.ringID,
 		Nodes:   nodesOf(c.members),
 		Version: operation.VersionOf(c.root),
-		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants},
+		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}
 }

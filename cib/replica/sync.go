@@ -265,7 +265,7 @@ func (c *Core) sendParts(ch choice) {
 		c.sendPart(false, document.Compact(bare))
 	}
 	if ch.status == c.self {
-		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.results.part(), Grants: c.grants}
+		sp := statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Done: c.results.part(), Grants: c.grants, Doubts: c.doubts}
 		if st := document.Child(c.root, "status"); st != nil {
 			sp.XML = document.Compact(st)
 		}
@@ -322,7 +322,11 @@ func (c *Core) finishSync() {
 	states := c.sync.states
 	c.sync = syncState{}
 	c.mode, c.syncedSize = ModeReady, len(c.members)
-	c.resume = nil
+	if c.resume != nil && !c.mayResume() {
+		c.former.reason = replicasAbsent
+	}
+	c.reportDroppedGrants(c.former.grants, c.former.reason)
+	c.resume, c.former, c.record.Granted = nil, formerGrants{}, c.grants
 	if c.record.mark() != c.mark {
 		c.persist()
 	}

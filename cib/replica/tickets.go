@@ -43,6 +43,19 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
+// doubts maps the name of each grant that a merge removed from an outdated status section to its
+// ticket. Nobody is known to have revoked such a grant, and another partition may still hold it, so
+// it ends there only if a client revokes the ticket here. The map belongs to the status section,
+// and is never modified once it is in use.
+type doubts map[string]string
+
+// with returns a copy of d that includes the grant.
+func (d doubts) with(grant, ticket string) doubts {
+	all := doubts{grant: ticket}
+	maps.Copy(all, d)
+	return all
+}
+
 // denials counts the revocations of tickets that the replicas did not know to be granted. This
 // happens when the replicas have lost their status section, while another partition may still hold
 // the ticket. Each key combines the ticket and the revoking node, so that two partitions never
@@ -116,8 +129,29 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 			revoked = true
 		}
 	}
-	c.grants = next
+	revoked = c.revokeDoubtedGrants(next) || revoked
+	c.grants, c.record.Granted = next, next
 	c.checkpointDue = true
+	return revoked
+}
+
+// revokeDoubtedGrants ends the doubted grants of each ticket that a write has revoked or deleted,
+// and reports whether there were any. The argument holds the grants after the write.
+func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
+	var remaining doubts
+	for _, grant := range slices.Sorted(maps.Keys(c.doubts)) {
+		id := c.doubts[grant]
+		ticket := document.ChildWith(ticketsOf(c.root), "ticket_state", "id", id)
+		_, known := document.Lookup(ticket, "granted")
+		stillUnknown := ticket != nil && !known && c.grants[id] == ""
+		if stillUnknown || next[id] != "" {
+			remaining = remaining.with(grant, id)
+			continue
+		}
+		c.record.revoke(grant)
+		revoked = true
+	}
+	c.doubts = remaining
 	return revoked
 }
 
@@ -133,22 +167,81 @@ func (c *Core) isOutdated(source statement) bool {
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
 }
 
-// revokeEndedGrants revokes the tickets in a merged document that should no longer be granted, and
-// reports whether it changed the document. A ticket is revoked in three cases: a member knows that
-// the grant has ended; a member knows of a revocation that the supplier of the status section
-// missed; or the status section is outdated.
+// revokeEndedGrants removes the grants that a merged document must not keep, and reports whether it
+// changed the document. A ticket is revoked if a member knows that the grant has ended, or knows of
+// a revocation that the supplier of the status section missed. If the section is merely outdated,
+// the ticket's state becomes unknown, which does not affect other partitions (see [doubts]).
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
 		id := document.ID(ticket)
 		grant, granted := c.grants[id]
-		if granted && (outdated || slices.Contains(c.record.Revoked, grant) || c.record.Denied.exceed(source.Record.Denied, id)) {
+		if !granted {
+			continue
+		}
+		switch reason := c.revocationOf(id, source); {
+		case reason != "":
 			document.Set(ticket, "granted", "false")
 			c.record.revoke(grant)
-			c.notice(1, "ticket revoked at a merge", "ticket", id, "status_outdated", outdated)
-			changed = true
+			c.notice(1, "ticket revoked at a merge", "ticket", id, "reason", reason)
+		case outdated:
+			document.Unset(ticket, "granted")
+			c.doubts = c.doubts.with(grant, id)
+			c.noticeDropped(id, outdatedStatus)
+		default:
+			continue
 		}
+		changed = true
 	}
 	c.grants = c.grants.updatedFrom(root, "")
 	return changed
+}
+
+// revocationOf describes the client's revocation that ends a ticket's grant in the status section
+// that a merge chose. It returns "" if there is none.
+func (c *Core) revocationOf(ticket string, source statement) string {
+	switch {
+	case slices.Contains(c.record.Revoked, c.grants[ticket]):
+		return "a client revoked it on other nodes"
+	case c.record.Denied.exceed(source.Record.Denied, ticket):
+		return unorderedRevocation
+	}
+	return ""
+}
+
+// Reasons why a replica loses a grant at a restart or a merge.
+const (
+	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
+	oldSnapshot    = "cibd was down for too long to use its snapshot"
+	ringChanged    = "the ring changed while cibd was down, so other nodes may have revoked it"
+	replicasAbsent = "cibd restarted, and another node's cibd, which may have revoked it, did not return in time"
+	otherStatus    = "the status section of another node was chosen, and does not grant it"
+	outdatedStatus = "the cluster continued without the nodes that held it, and may have revoked it"
+
+	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
+)
+
+// reportDroppedGrants logs each ticket that was granted earlier and no longer is. The reason applies
+// to those that no client is known to have revoked.
+func (c *Core) reportDroppedGrants(earlier grants, reason string) {
+	for _, id := range slices.Sorted(maps.Keys(earlier)) {
+		switch {
+		case c.grants[id] != "":
+		case slices.Contains(c.record.Revoked, earlier[id]):
+			c.notice(0, "ticket was revoked on other nodes", "ticket", id)
+		default:
+			c.noticeDropped(id, reason)
+		}
+	}
+}
+
+func (c *Core) noticeDropped(ticket, reason string) {
+	c.notice(1, "ticket dropped without a revocation", "ticket", ticket, "reason", reason)
+}
+
+// formerGrants holds the grants of the previous process until the first synchronization ends. They
+// are only used for the log.
+type formerGrants struct {
+	grants grants
+	reason string // why they are lost, if they are
 }

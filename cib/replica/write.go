@@ -49,6 +49,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
 	}
+	held := len(c.grants)
 	revoked := c.trackTickets(old, from, m.Seq)
 	// Give the write a stamp, so that a merge prefers this document. The controllers' own writes
 	// get no stamp, because every new DC repeats them.
@@ -59,7 +60,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 			c.record.AdminEpoch = out.Result.Version.AdminEpoch
 		}
 	}
-	if out.Config || revoked {
+	if out.Config || revoked || len(c.grants) > held {
 		c.persist()
 	}
 	switch {

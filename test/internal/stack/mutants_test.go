@@ -94,7 +94,7 @@ var mutants = map[string][]edit{
 		{"lrmd/journal/journal.go", "j.gap = true", "if MUTANT { return nil }\n$0"},
 	},
 	"cib-of-the-last-node-restarts": {
-		{"cib/replica/start.go", "if cfg.SnapshotAge >= 0", "$0 && !MUTANT"},
+		{"cib/replica/start.go", "case cfg.SnapshotAge < 0", "$0 || MUTANT"},
 		{"crmd/dc/states.go", "needsState(n *peer.Node) bool {", "$0\nif MUTANT { return n.Ring }"},
 	},
 	"remote-node-lost-with-its-holder": {

@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// Nodes 1 to 3 keep their majority and a ticket throughout, and nobody revokes the ticket. Node 4 is
+// cut off first and node 5 after it. Node 5 then reboots, so the minority continues with the status
+// section of node 4, which has missed a term. That must not end the majority's grant.
+func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
+	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
+		w := newRunningCluster(t, 5, nil)
+		w.quiet = true
+		holder, early, late := w.nodes[0], w.nodes[3], w.nodes[4]
+		w.setTicket(holder, true)
+		w.drain()
+		w.isolate(early)
+		w.drain()
+		if reboots {
+			w.crash(late)
+			w.part[late.id] = w.part[early.id]
+			w.start(late)
+		} else {
+			w.isolate(late)
+		}
+		w.drain()
+		if !isGranted(holder.core) {
+			t.Fatal("the ticket is not granted before the merge")
+		}
+		w.healAndDrain()
+		if !isGranted(holder.core) {
+			t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(holder.log, "ticket revoked at a merge"))
+		}
+	})
+}
+
+// A minority has dropped a grant because its status section is outdated. A client's revocation in
+// that minority must still end the grant that the majority holds.
+func TestRevocationOfDoubtedGrantReachesMajority(t *testing.T) {
+	for name, tc := range map[string]struct {
+		write   func(w *simCluster, n *node)
+		granted bool
+	}{
+		"revoke": {write: func(w *simCluster, n *node) { w.setTicket(n, false) }},
+		"delete": {write: func(w *simCluster, n *node) {
+			w.request(n, cib.Request{Op: cib.OpDelete, Section: "status", Data: []byte(`<ticket_state id="main"/>`)})
+		}},
+		"grant and revoke": {write: func(w *simCluster, n *node) {
+			w.setTicket(n, true)
+			w.setTicket(n, false)
+		}},
+		"revoke after another merge": {write: func(w *simCluster, n *node) {
+			w.kill(n)
+			w.start(n)
+			w.drain()
+			w.kill(w.nodes[4])
+			w.drain()
+			w.setTicket(n, false)
+		}},
+		"grant": {granted: true, write: func(w *simCluster, n *node) { w.setTicket(n, true) }},
+		"set another attribute": {granted: true, write: func(w *simCluster, n *node) {
+			w.request(n, cib.Request{Op: cib.OpModify, Section: "status", Data: []byte(`<ticket_state id="main" owner="1"/>`)})
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 5, nil)
+			w.quiet = true
+			holder, early, late := w.nodes[0], w.nodes[3], w.nodes[4]
+			w.setTicket(holder, true)
+			w.drain()
+			w.isolate(early)
+			w.drain()
+			w.crash(late)
+			w.part[late.id] = w.part[early.id]
+			w.start(late)
+			w.drain()
+			wantDropped(t, early, true, outdatedStatus)
+			tc.write(w, early)
+			w.drain()
+			w.healAndDrain()
+			if isGranted(holder.core) != tc.granted {
+				t.Errorf("granted: %t", !tc.granted)
+			}
+		})
+	}
+}
+
+// Node 2 of a two_node cluster stores the revocation of a ticket that was never granted, and loses
+// power before node 1 receives the message. Node 1 is granted the ticket afterward. The records do
+// not show which came first, so the return of node 2 ends the grant, and the log says why.
+func TestUnorderedRevocationEndsGrantAndIsReported(t *testing.T) {
+	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
+		w := newRunningCluster(t, 2, nil)
+		w.quiet = true
+		w.tieBreaker = func(int) bool { return true }
+		survivor, lost := w.nodes[0], w.nodes[1]
+		if stores {
+			w.setTicket(lost, false)
+			w.handle(lost, &Deliver{From: lost.member, Body: w.sent[lost.id][0]})
+			w.save(lost)
+		}
+		w.crash(lost)
+		w.drain()
+		w.setTicket(survivor, true)
+		w.drain()
+		w.start(lost)
+		w.drain()
+		wantDropped(t, survivor, stores, unorderedRevocation)
+	})
+}

@@ -1,0 +1,141 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// killKeepingSnapshot kills a node's cibd. It returns a function that starts the next process with
+// the snapshot that the killed one left.
+func (w *simCluster) killKeepingSnapshot(n *node) (restart func()) {
+	snapshot := n.core.Snapshot().Encode()
+	w.kill(n)
+	return func() {
+		w.start(n)
+		n.core = Start(Config{Root: document.Clone(n.disk), Mark: n.mark, Seed: "restart", Snapshot: snapshot, SnapshotAge: time.Second})
+		w.drain()
+	}
+}
+
+// waitForOthers lets a restarted replica wait until it gives up on the rest of its former group.
+func (w *simCluster) waitForOthers(n *node) {
+	for range skipAfter {
+		w.handle(n, &Tick{})
+		w.drain()
+	}
+}
+
+// wantDropped checks that a node has lost the ticket and logged the reason. If dropped is false, it
+// checks that the node still has the ticket and has reported no loss.
+func wantDropped(t *testing.T, n *node, dropped bool, reason string) {
+	t.Helper()
+	if isGranted(n.core) == dropped {
+		t.Errorf("node %d: granted is %t", n.id, dropped)
+	}
+	if slices.Contains(n.log, fmt.Sprint([]any{"ticket", "main", "reason", reason})) != dropped {
+		t.Errorf("node %d: dropped is %t, but the log has %q", n.id, dropped, n.log)
+	}
+}
+
+func newPairWithTicket(t *testing.T) *simCluster {
+	w := newRunningCluster(t, 2, nil)
+	w.quiet = true
+	w.tieBreaker = func(int) bool { return true }
+	w.setTicket(w.nodes[0], true)
+	w.drain()
+	return w
+}
+
+// Node 2 of a two_node cluster loses power, and the cibd of node 1 restarts before the ring has
+// noticed. Node 1 cannot tell this from a split in which node 2 revoked the ticket, so it drops the
+// ticket and says why.
+func TestRestartDuringLossOfPeerReportsDroppedTicket(t *testing.T) {
+	withControl(t, "the ring changes during the restart", func(t *testing.T, during bool) {
+		w := newPairWithTicket(t)
+		survivor, lost := w.nodes[0], w.nodes[1]
+		if !during {
+			w.crash(lost)
+			w.drain()
+		}
+		restart := w.killKeepingSnapshot(survivor)
+		if during {
+			w.crash(lost)
+		}
+		restart()
+		w.waitForOthers(survivor)
+		wantDropped(t, survivor, during, ringChanged)
+	})
+}
+
+// Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot and returns
+// a few seconds after node 1. By then node 1 has shown the ticket as not granted, and an
+// administrator may have granted it to another site, so the snapshot must not bring it back.
+func TestStaggeredRestartOfAllReplicasReportsDroppedTicket(t *testing.T) {
+	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
+		w := newPairWithTicket(t)
+		first, second := w.nodes[0], w.nodes[1]
+		restartFirst := w.killKeepingSnapshot(first)
+		w.drain()
+		restartSecond := w.killKeepingSnapshot(second)
+		restartFirst()
+		if late {
+			w.waitForOthers(first)
+		}
+		restartSecond()
+		wantDropped(t, first, late, replicasAbsent)
+		wantDropped(t, second, late, otherStatus)
+	})
+}
+
+func TestRebootOfAllNodesReportsDroppedTicket(t *testing.T) {
+	withControl(t, "both nodes reboot", func(t *testing.T, both bool) {
+		w := newPairWithTicket(t)
+		if both {
+			w.crash(w.nodes[1])
+		}
+		w.crash(w.nodes[0])
+		w.healAndDrain()
+		wantDropped(t, w.nodes[0], both, noSnapshot)
+	})
+}
+
+func TestOldSnapshotReportsDroppedTicket(t *testing.T) {
+	w := newPairWithTicket(t)
+	n := w.nodes[0]
+	snapshot := n.core.Snapshot().Encode()
+	w.kill(n)
+	w.kill(w.nodes[1])
+	w.start(n)
+	n.core = Start(Config{Root: document.Clone(n.disk), Mark: n.mark, Seed: "restart", Snapshot: snapshot, SnapshotAge: 2 * MaxSnapshotAge})
+	w.drain()
+	wantDropped(t, n, true, oldSnapshot)
+}
+
+// Each side of a two_node split is granted a different ticket. Only one status section survives.
+func TestMergeReportsTicketOfDiscardedStatus(t *testing.T) {
+	w := newRunningCluster(t, 2, nil)
+	w.quiet = true
+	w.tieBreaker = func(int) bool { return true }
+	w.isolate(w.nodes[1])
+	w.drain()
+	w.setTicket(w.nodes[1], true)
+	data := []byte(`<tickets><ticket_state id="other" granted="true"/></tickets>`)
+	w.request(w.nodes[0], cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
+	w.drain()
+	w.healAndDrain()
+	loser, ticket := w.nodes[1], "main"
+	if isGranted(loser.core) {
+		loser, ticket = w.nodes[0], "other"
+	}
+	if !slices.Contains(loser.log, fmt.Sprint([]any{"ticket", ticket, "reason", otherStatus})) {
+		t.Errorf("ticket %s is gone, but the log has %q", ticket, loser.log)
+	}
+}
