@@ -212,3 +212,10 @@ func TestOptionalOrderDoesNotHideAMandatoryOne(t *testing.T) {
 	p.disableFirst()
 	p.settle()
 }
+
+func TestGroupLeavesNoActionsBehindWithoutTheMinimumOfInstances(t *testing.T) {
+	p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), "clone-min", "2")+pairGroup("b", "b"), "start", "start", "")
+	p.settle()
+	p.disableFirst()
+	p.settle()
+}

@@ -4,6 +4,8 @@
 package sched
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/pengine/status"
 
 	"github.com/quorate/quorate/internal/value"
@@ -242,8 +244,17 @@ func primitiveTask(r *rsc, task string) string {
 func (g group) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	ch := g.s.updateOrdered(first, then, flags, filter, rel)
 	for _, m := range then.rsc.children {
-		if b := m.latestAction("", then.task, n); b != nil {
-			ch |= m.v.updateOrdered(first, b, n, flags, filter, rel)
+		b := m.latestAction("", then.task, n)
+		if b == nil {
+			continue
+		}
+		wasRunnable := b.is(runnable)
+		ch |= m.v.updateOrdered(first, b, n, flags, filter, rel)
+		if wasRunnable && !b.is(runnable) && g.s.c.IsRunByQuorate() {
+			// Otherwise the member's monitors could stay in the graph and wait forever.
+			for _, v := range slices.Backward(b.after) {
+				g.s.update(v.action)
+			}
 		}
 	}
 	return ch
