@@ -74,7 +74,7 @@ func (t *transitions) maybeRunScheduler() {
 	}
 	t.Emit(step.SetTimer{Name: timerCompute, At: t.Now.Mono + computeLimit})
 	t.Emit(step.Compute{Token: t.computing, Req: pengine.Request{
-		CIB: document.Compact(t.withLostQuorum(root)), Now: t.Now.Wall,
+		CIB: document.Compact(t.dropLostShutdowns(t.withLostQuorum(root))), Now: t.Now.Wall,
 		Reference: fmt.Sprintf("pe_calc-dc-%d-%d", t.Now.Wall.Unix(), t.computing),
 	}})
 }
