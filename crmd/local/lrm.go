@@ -128,10 +128,15 @@ func (l *machine) pushHistory() {
 // ordered before its later results. The old history is never deleted first, because the scheduler and the
 // other controllers take a missing history as a sign that the node was fenced.
 func (l *machine) writeHistory(then func(cib.Version, error)) {
+	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
+		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
+			// The node left with active resources, and only the old history shows them until they are
+			// probed. If the node is lost before the DC has admitted it, it must be fenced.
+			document.Set(state, "expected", "member")
+		}
 	}
-	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	document.Add(state, "lrm", "id", l.uuid)
 	l.ownWrite(statusUpdate(state), nil) // The replacement needs an element to replace.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
