@@ -150,6 +150,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 		c.reconcile(false)
 	}
 	c.noteIdleNodes()
+	c.confirmIdleTargets()
 	if scope.Config {
 		v.ReadOptions()
 		c.warnIfNoFencing()

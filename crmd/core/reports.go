@@ -99,10 +99,23 @@ func (c *Core) notifyIfDown(n *peer.Node) {
 	}
 }
 
+// confirmIdleTargets confirms the fencing of each node that has survived it, stopped its resources
+// and exited. The result of the last stop can arrive after the controller's exit.
+func (c *Core) confirmIdleTargets() {
+	v := c.view
+	for _, n := range v.Peers.All() {
+		if r := v.Record(n); r.AwaitsIdle() && c.showsIdle(n.UUID()) {
+			r.Idle(v.Now.Mono)
+			c.notifyIfDown(n)
+		}
+	}
+}
+
 // reviewReports checks the nodes that are still present although a device has reported
 // fencing them. The DC announces the outcome of each check.
 func (c *Core) reviewReports() {
 	v := c.view
+	c.confirmIdleTargets()
 	var next nodes.Mark
 	for _, n := range v.Peers.All() {
 		r := v.Record(n)

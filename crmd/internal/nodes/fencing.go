@@ -15,8 +15,10 @@ import (
 // machine, or the device only cuts nodes off from storage or the network.
 //
 // Such a report is therefore confirmed in only two cases. Either the node leaves the ring
-// in time, or the node's controller receives the report, stops all resources and exits. The
-// exception is a wait for a watchdog; see [Report.ProvesIdle].
+// in time, or the node's controller exits and the CIB shows that it has stopped all resources.
+// The exit alone proves nothing, because the controller may have been leaving in maintenance
+// mode before it received the report. The exception is a wait for a watchdog; see
+// [Report.ProvesIdle].
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -36,6 +38,7 @@ type Report struct {
 	Deadline time.Duration
 
 	controller messaging.MemberID // the controller that received the report
+	exited     bool               // a controller has exited since the report, so the machine has survived
 	announced  bool               // the DC has sent the message that a Verdict asked for
 }
 
@@ -80,10 +83,16 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	case !r.Is(Unconfirmed):
 	case in == ControllerDied && r.report.CutsOff:
 		r.Apply(cutOffConfirmed, now)
-	case in != ControllerDied && (r.report.CutsOff || now < r.report.LeaveBy):
+	case in == ControllerExited && !r.report.CutsOff:
+		r.report.exited = true
+	case in != ControllerDied && (r.report.CutsOff || now < r.report.LeaveBy && !r.report.exited):
 		r.Apply(fenceConfirmed, now)
 	}
 }
+
+// AwaitsIdle reports whether the node's fencing is confirmed as soon as the CIB shows no active
+// resource there; see [Record.Idle].
+func (r *Record) AwaitsIdle() bool { return r.Is(Unconfirmed) && r.report.exited && !r.hasController() }
 
 // A Verdict is the outcome of checking whether a node is really down after a fence device has
 // reported success. The DC announces the verdict to all controllers.

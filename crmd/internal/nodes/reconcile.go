@@ -62,7 +62,12 @@ func (r *Record) trustsDownEntry(e Entry) bool {
 }
 
 // Idle notes that the node's history shows no active resource.
-func (r *Record) Idle(now time.Duration) { r.Apply(resourcesStopped, now) }
+func (r *Record) Idle(now time.Duration) {
+	if r.AwaitsIdle() {
+		r.Apply(fenceConfirmed, now)
+	}
+	r.Apply(resourcesStopped, now)
+}
 
 // Recorded reports whether the CIB has shown that the node is down.
 func (r *Record) Recorded() bool { return r.recordedAsDown }

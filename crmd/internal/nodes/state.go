@@ -172,11 +172,10 @@ var transitions = map[State]map[Input]State{
 		contradicted:     fromMembership,
 	},
 	Unconfirmed: {
-		ControllerExited: Fenced,
-		Rebooted:         fromMembership,
-		fenceConfirmed:   Fenced,
-		cutOffConfirmed:  CutOff,
-		FenceFailed:      fromMembership,
+		Rebooted:        fromMembership,
+		fenceConfirmed:  Fenced,
+		cutOffConfirmed: CutOff,
+		FenceFailed:     fromMembership,
 	},
 	Fenced: {
 		RingEntered:      Booting,

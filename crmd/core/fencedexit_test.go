@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// A device falsely reports success for a member that is just leaving in maintenance mode. The exit of its
+// controller does not confirm the fencing, because the resources keep running.
+func TestExitInMaintenanceDoesNotConfirmAFencing(t *testing.T) {
+	maintenance := func(c *cluster, value string) {
+		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="`+value+`"/></cluster_property_set>`)
+	}
+	for lead := range 25 {
+		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
+		n := c.nodes[(c.dc().i+1)%3]
+		maintenance(c, "true")
+		c.runFor(time.Second)
+		c.devicesLie, c.fenceAnswerDelay = true, time.Second
+		c.fenceAsOperator(n.i)
+		c.waitFor("the false success", time.Second, func() bool { return c.falseSuccessAt > 0 })
+		c.devicesLie = false
+		c.runFor(c.falseSuccessAt + time.Second - time.Duration(lead)*time.Millisecond - c.now)
+		n.shutDown()
+		c.runFor(time.Minute)
+		maintenance(c, "false")
+		c.runFor(time.Minute) // The simulation fails the test if a resource runs twice.
+	}
+}
