@@ -63,15 +63,16 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 // describeTarget returns what is known about a fencing target, for use by the fencing
 // coordinator.
 func (f *fencer) describeTarget(target string) fencing.Target {
+	unplanned := f.planned != nil && !f.planned[strings.ToLower(target)]
 	n := f.Peers.ByName(target)
 	if n == nil {
-		// Only the scheduler can tell whether the connection to a remote node has recovered.
-		return fencing.Target{Unplanned: f.planned != nil && !f.planned[strings.ToLower(target)]}
+		return fencing.Target{Unplanned: unplanned}
 	}
 	r := f.Record(n)
 	return fencing.Target{
 		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Recovered: f.Recovered(n),
 		Quorate: r.Working() && f.Quorum.Quorate, UpSince: r.UpSince().At, HasUpSince: r.UpSince().Set,
+		Unplanned: unplanned, OutOfReach: f.OutOfReach(n),
 	}
 }
 
@@ -143,7 +144,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	f.startFencing(fencing.Request{
 		ID: f.Cfg.NewID(), Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
-		IfAbsent: action != "on" && n != nil && !n.Online() && !f.Record(n).Is(nodes.CrashLooping),
+		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
 		// If the node has to be fenced for another reason too, the next plan asks again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})

@@ -184,7 +184,7 @@ func (c *Coordinator) isHandling(id string) bool {
 // the cluster repeats the request if that operation fails.
 func (c *Coordinator) findEquivalent(m callContext, req Request) *op {
 	for _, o := range c.sortedOps() {
-		if strings.EqualFold(o.req.Target, req.Target) && !c.hasRebooted(m, o) && (!o.abandoned || req.isFromCluster()) &&
+		if strings.EqualFold(o.req.Target, req.Target) && !c.hasEscaped(m, o) && (!o.abandoned || req.isFromCluster()) &&
 			(o.req.Action == req.Action || (req.isFromCluster() && o.req.Action != "on" && req.Action != "on")) {
 			return o
 		}
@@ -384,7 +384,7 @@ func (c *Coordinator) finish(m callContext, o *op, why string) {
 		e := failure(req, why, m.wall)
 		e.Delegate, e.Joined, e.BootID = o.node, i > 0, c.bootID(m, o)
 		if why == "" {
-			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.hasRebooted(m, o)
+			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.hasEscaped(m, o)
 		} else {
 			e.Cause = string(o.cause)
 		}
@@ -412,7 +412,7 @@ func (c *Coordinator) Running() bool {
 // rebooted since the request. The device may still take the rebooted node down.
 func (c *Coordinator) Endangers(target string) bool {
 	for _, o := range c.ops {
-		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.hasRebooted(callContext{}, o) {
+		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.hasEscaped(callContext{}, o) {
 			return true
 		}
 	}

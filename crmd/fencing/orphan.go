@@ -27,6 +27,13 @@ const (
 
 const orphanedWhy = "this partition has no quorum, and the node that made the request has left it"
 
+// OnlyClusterAsks reports whether no client has a pending request for the target.
+func (l *Log) OnlyClusterAsks(target string) bool {
+	return !slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
+		return strings.EqualFold(e.Target, target) && !Request{Client: e.Client}.isFromCluster()
+	})
+}
+
 // standingFor returns whether this partition may begin the operation's current level.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	isHere := func(req Request) bool {

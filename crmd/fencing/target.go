@@ -27,9 +27,12 @@ type Target struct {
 	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
-	// Unplanned is set if the scheduler's latest plan does not fence the node. The cluster's own
-	// requests are then withdrawn.
+	// Unplanned is set if the scheduler's latest plan does not fence the node. The requests that
+	// came from earlier plans are then withdrawn.
 	Unplanned bool
+	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
+	// the partition may.
+	OutOfReach string
 }
 
 // wasUpAt reports whether the node is known not to have rebooted since the specified time.
@@ -52,7 +55,7 @@ func (c *Coordinator) target(m callContext, name string) Target {
 
 // spansBoots reports whether the operation stays in effect after the target reboots. Unfencing
 // stays in effect, and so does fencing that only cuts off storage access. Fencing that uses a power
-// switch applies to only one boot of the target.
+// switch applies to only one boot of the target. The cause of a fencing ends with the boot in either case.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -66,6 +69,11 @@ func (c *Coordinator) bootID(m callContext, o *op) string {
 	if o.spansBoots() {
 		return ""
 	}
+	return c.requestedBoot(m, o)
+}
+
+// requestedBoot returns the ID of the boot that the target was in when the fencing was requested.
+func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	if t := c.target(m, o.req.Target); t.wasUpAt(o.bootIDSetAt) {
 		return t.BootID
 	}
@@ -112,12 +120,15 @@ func (r Request) whyUnneeded(t Target) string {
 	switch {
 	case r.IfNoQuorum && t.Quorate:
 		return "the partition of " + r.Target + " has quorum again"
-	case t.Unplanned && r.isFromCluster() && r.Action != "on":
-		return "the scheduler no longer requires the fencing of " + r.Target
-	case r.IfAbsent:
+	case r.IfAbsent && t.Excused != "":
 		return t.Excused
 	case r.isForOutage():
 		return t.Recovered
+	case !r.isFromCluster() || r.Action == "on":
+	case t.OutOfReach != "":
+		return t.OutOfReach
+	case t.Unplanned:
+		return "the scheduler no longer requires the fencing of " + r.Target
 	}
 	return ""
 }
@@ -129,10 +140,15 @@ func (o *op) isClientPowerOff() bool {
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// hasRebooted reports whether the target has rebooted since the fencing was
-// requested.
+// hasEscaped reports whether a reboot of the target has ended the effect that the operation may have had.
+func (c *Coordinator) hasEscaped(m callContext, o *op) bool {
+	return !o.spansBoots() && c.hasRebooted(m, o)
+}
+
+// hasRebooted reports whether the target has rebooted since the fencing was requested. It is false
+// for an unfencing.
 func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
-	if o.spansBoots() {
+	if o.req.Action == "on" {
 		return false
 	}
 	t := c.target(m, o.req.Target)
@@ -156,7 +172,7 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return supersededWhy(o.req.Target)
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
-	case c.hasRebooted(m, o) && !o.isClientPowerOff():
+	case (c.hasEscaped(m, o) || l.at == 0 && c.hasRebooted(m, o)) && !o.isClientPowerOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.at > 0:
 		return "" // A level whose first step has run is never canceled halfway.
@@ -199,7 +215,7 @@ func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	r.IfNoQuorum = o.runIfNoQuorum
 	r.IfAbsent = o.runCondition == whileAbsent
 	r.IfUnusable = o.runCondition == whileUnusable
-	if first && !o.isClientPowerOff() {
-		r.BootID = c.bootID(m, o)
+	if first && o.req.Action != "on" && !o.isClientPowerOff() {
+		r.BootID = c.requestedBoot(m, o)
 	}
 }

@@ -17,6 +17,8 @@ func (l *Node) whyUnneeded(run *wire.FenceRun) string {
 		return l.Excused(n)
 	case run.IfUnusable:
 		return l.Recovered(n)
+	case run.BootID != "" && l.Fences.OnlyClusterAsks(run.Target): // Only the first step of a level has a boot ID.
+		return l.OutOfReach(n)
 	}
 	return ""
 }

@@ -28,10 +28,17 @@ func (c *Cluster) Excused(n *peer.Node) string {
 		return n.Name + " has been fenced since the request"
 	case c.Record(n).ExpectedDown() && c.Fences.ShutDownSinceRequest(n.Name):
 		return n.Name + " has returned and shut down since the request"
-	case !n.Ring && !c.Quorum.Quorate && c.Options.Text("no-quorum-policy") != "ignore":
-		return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
 	}
-	return ""
+	return c.OutOfReach(n)
+}
+
+// OutOfReach returns why this partition must not fence a node on its own initiative, whatever the
+// cause was, or "" if it may.
+func (c *Cluster) OutOfReach(n *peer.Node) string {
+	if n.Ring || c.Quorum.Quorate || c.ignoresQuorum() {
+		return ""
+	}
+	return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
 }
 
 // Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it
