@@ -57,7 +57,7 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 		if !s.active() || !inRole(s) || s.waived {
 			continue
 		}
-		deceived := o.fencingStatus.falselyFenced && !inSameGroup(m, o)
+		deceived := o.fencingStatus.deception != undeceived && !inSameGroup(m, o)
 		if !s.leaked && (deceived || w.isAssumedStopped(o) || w.isAssumedStopped(m)) {
 			s.waived = true
 			continue

@@ -33,6 +33,7 @@ type fencingStatus struct {
 	requests      int           // the administrator's unanswered requests to fence the machine
 	recoveredAt   time.Duration // when the machine last became healthy
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
+	deception     deception     // whether the cluster may believe the latest false report
 	unplugged     bool          // a fence device cannot power the machine on
 	// hasUnaccountedServices is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
@@ -75,6 +76,7 @@ func (w *world) noteFencingCause(m *machine, cause string) {
 func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
+	st.deception = undeceived
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
@@ -160,6 +162,7 @@ func controllersOf(b *bus) []*controller {
 func (w *world) onCleanLeave(b *bus) {
 	m := b.m
 	w.noteFencingCause(m, "its controller has left")
+	m.fencingStatus.exposeLie()
 	m.fencingStatus.lostServices = nil
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })

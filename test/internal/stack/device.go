@@ -137,7 +137,7 @@ func (w *world) switchOff(target *machine, action string, lie bool) {
 	w.noteNewWork()
 	switch {
 	case lie:
-		target.fencingStatus.falselyFenced = true
+		target.fencingStatus.falselyFenced, target.fencingStatus.deception = true, lieTold
 		w.noteFencingCause(target, "a device claimed to have fenced it")
 	case action == "off" || !target.on && target.fencingStatus.unplugged:
 		target.powerOff("it was fenced")

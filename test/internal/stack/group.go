@@ -65,6 +65,9 @@ func (m *member) multicast(body []byte) {
 		return
 	}
 	m.bus.deliverInOrder(func() {
+		if m.group == controllerGroup {
+			m.bus.ring.noteAnnouncedLies(body)
+		}
 		for _, b := range m.bus.ring.members {
 			if to := b.groups[m.group]; to != nil {
 				to.client.post(groupStream, func() { to.deliver(m.id, body) })
