@@ -139,29 +139,3 @@ func (c *Core) reconcile(replaced bool) {
 		}
 	}
 }
-
-// noteIdleNodes marks detached nodes as stopped once the CIB shows that nothing is active on them. The result
-// of the last stop can arrive after the controller's exit.
-func (c *Core) noteIdleNodes() {
-	v := c.view
-	for _, r := range v.Nodes.All() {
-		if r.Is(nodes.Detached) && c.showsIdle(r.ID) {
-			r.Idle(v.Now.Mono)
-		}
-	}
-}
-
-// showsIdle reports whether the CIB shows that nothing is active on a node. A node without
-// a history counts as idle only if the CIB marks it as down. The missing history alone
-// proves nothing, because the status section may have been lost.
-func (c *Core) showsIdle(uuid string) bool {
-	v := c.view
-	if !v.HasHistory(uuid) {
-		return document.Get(v.NodeState(uuid), "expected") == "down"
-	}
-	return !c.mayRun(uuid)
-}
-
-// mayRun reports whether the CIB shows a resource that may be active on a node. A resource that is
-// migrating to the node appears only in the history of its source.
-func (c *Core) mayRun(uuid string) bool { return c.view.Runs(uuid) || c.view.IsMigrationTarget(uuid) }
