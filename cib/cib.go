@@ -41,7 +41,7 @@ const (
 
 // OpDeleteAttrs deletes transient attributes. Its data is a status element that lists, under each
 // node_state, the nvpairs to delete from that node. Pacemaker has no such operation. A live CIB uses
-// it to carry out an [AttrUpdate], and refuses it from clients.
+// it to apply an [AttrUpdate], and refuses it from clients.
 const OpDeleteAttrs Op = "cib_delete_attrs"
 
 // A Request asks for one operation on the CIB. It is applied by every replica

@@ -16,7 +16,7 @@ import (
 
 // keptQuorum reports whether the nodes that are known to have stayed with this one during a change of
 // the ring have quorum by themselves. Only the process group shows whether a node has been in another
-// ring meanwhile, so a node without a controller does not count.
+// ring meanwhile, so a node without a controller is ignored.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32

@@ -44,7 +44,7 @@ const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFi
 func (r relation) is(o relation) bool { return r&o == o }
 
 // strengthens reports whether r is a mandatory order that demands more than the existing relation.
-// The implicit orderings of a group's members lack relOrdered and do not count: in an unordered
+// The implicit orderings of a group's members lack relOrdered and are ignored: in an unordered
 // group, they would make the restart of one member restart all others.
 func (r relation) strengthens(existing relation) bool {
 	return r.is(relOrdered) && !existing.is(r&relMandatory)
