@@ -43,6 +43,13 @@ func (c *cluster) placeR0(node string) {
 	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="`+node+`" score="1000"/>`)
 }
 
+// abandonMigration bans r0 from the target of its migration, and sends it to node1. A preference
+// alone would let the migration finish.
+func (c *cluster) abandonMigration(target string) {
+	c.modify("constraints", `<rsc_location id="l0" rsc="r0" node="node1" score="1000"/>`+
+		`<rsc_location id="ban" rsc="r0" node="`+target+`" score="-INFINITY"/>`)
+}
+
 // wantR0On checks that the cluster settles with r0 on the given node, and that the CIB agrees.
 func (c *cluster) wantR0On(node string) {
 	c.runFor(30 * time.Second)
@@ -56,7 +63,7 @@ func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
-			c.placeR0("node1")
+			c.abandonMigration(target)
 			c.wantR0On("node1")
 		})
 	}

@@ -16,7 +16,7 @@ func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
 			c := clusterMidMigration(t, target)
-			c.placeR0("node1")
+			c.abandonMigration(target)
 			c.killCRM(2, 500*time.Millisecond)
 			c.nodes[2].lrm.restartCleanly()
 			c.wantR0On("node1")
@@ -31,7 +31,7 @@ func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"
 	}
-	c.placeR0("node1")
+	c.abandonMigration("node2")
 	c.runFor(3 * time.Second)
 	if c.dc() != c.nodes[2] || c.nodes[2].lrm.last["r0"] != "stop" {
 		c.fatalf("node3 is not the DC, or has not stopped r0")

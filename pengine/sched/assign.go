@@ -36,6 +36,7 @@ func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
 	if !r.has(unassigned) {
 		return
 	}
+	r.applyHold()
 	places := r.allowed.list()
 	current := r.CurrentNode()
 	r.s.sortPlaces(places, current)

@@ -180,7 +180,7 @@ func (r *rsc) nodeToKeep(optimal int) *node {
 	if len(r.ActiveOn) == 0 || !r.has(unassigned) || r.Is(status.Failed) {
 		return nil
 	}
-	n := r.CurrentNode()
+	n := r.homeNode()
 	if !isAvailable(n) || n.Base < 0 {
 		return nil
 	}

@@ -88,6 +88,7 @@ func runStages(in Input, set status.Settings, noMigration []string) (*scheduler,
 		s.freezePlacement,
 		s.internalConstraints,
 		s.checkHistory,
+		s.holdMigrations,
 		s.assignResources,
 		s.scheduleActions,
 		s.orderRemoteConnections,
@@ -103,6 +104,7 @@ func runStages(in Input, set status.Settings, noMigration []string) (*scheduler,
 		s.awaitRelatedProbes,
 		s.keepRemovedNodesKnown,
 		s.makeGraph,
+		s.recheckAfterHolds,
 	} {
 		if in.Canceled != nil {
 			if err := in.Canceled(); err != nil {

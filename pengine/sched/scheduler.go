@@ -79,6 +79,7 @@ type rsc struct {
 	sf       schedFlags
 	allowed  scoreTable
 	assigned *nodeScore
+	heldOn   *node     // the target of a live migration that has to finish
 	actions  []*action // in the order of creation
 	graphed  *graph.Primitive
 	number   int       // instance number, for a clone instance

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The administrator sends a migrating resource elsewhere. It must get there by a second live
+// migration, whichever action of the first one is running, and even if the DC changes meanwhile.
+func TestInterruptedMigrationIsCompleted(t *testing.T) {
+	const cluster = "cluster nodes=4\nresource name=vm migrate_to=20s migrate_from=20s stop=20s prefer=node2 "
+	kinds := map[string]variant{
+		"primitive": {text: cluster + "kind=vm"},
+		"clone":     {text: cluster + "kind=clone max=1", meta: [][3]string{{"vm-meta", "allow-migrate", "true"}}},
+	}
+	interruptions := map[string]string{
+		"migrate_to":             "write on=migrate_to after=1s",
+		"migrate_from":           "write on=migrate_from after=1s",
+		"stop":                   "write on=stop after=1s",
+		"new DC in migrate_to":   "kill node=dc daemon=crmd on=migrate_to after=1s",
+		"new DC in migrate_from": "kill node=dc daemon=crmd on=migrate_from after=1s",
+	}
+	for kind, v := range kinds {
+		for name, step := range interruptions {
+			for _, to := range []string{"node2", "node4"} {
+				t.Run(kind+"/"+name+"/"+to, func(t *testing.T) {
+					v := v
+					v.text += "\nmove resource=vm to=node3\n" + step + "\nmove resource=vm after=1s to=" + to
+					trace, failure := v.play(t, 0)
+					if failure != nil {
+						t.Error(failure)
+					}
+					want := "node2 migrate_to, node3 migrate_from, node2 stop, node3 migrate_to, " + to + " migrate_from, node3 stop"
+					if got := actionsAfterMove(trace); got != want {
+						t.Errorf("the agents ran\n%s, want\n%s", got, want)
+					}
+				})
+			}
+		}
+	}
+}
+
+// actionsAfterMove lists the starts, stops and migrations of "vm" that follow the first move.
+func actionsAfterMove(trace string) string {
+	_, trace, _ = strings.Cut(trace, "STEP move")
+	var list []string
+	for _, m := range regexp.MustCompile(`(\w+) +agent: (start|stop|migrate_\w+) of vm\S* begins`).FindAllStringSubmatch(trace, -1) {
+		list = append(list, m[1]+" "+m[2])
+	}
+	return strings.Join(list, ", ")
+}
+
+// The node that holds a remote connection is in standby for a moment, and is available again
+// before the target has connected.
+func TestInterruptedMigrationOfConnectionIsCompleted(t *testing.T) {
+	trace, failure := variant{text: `cluster nodes=3
+remote
+resource name=web prefer=far
+hang node=node3 daemon=lrmd for=3s
+hang node=node2 daemon=lrmd for=3s after=1ms
+standby node=host:far for=1s after=100ms`}.play(t, 0)
+	if failure != nil {
+		t.Error(failure)
+	}
+	if _, later, _ := strings.Cut(trace, "STEP standby"); strings.Contains(later, "result of far start") ||
+		!strings.Contains(later, "result of far migrate_from") {
+		t.Error("the connection was restarted instead of being migrated")
+	}
+}
