@@ -87,7 +87,7 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 // address on loopback is there for load balancing or routing and does not belong to the
 // resource.
 func (a address) findAssigned() ([]netlink.Addr, error) {
-	list, err := netlink.AddrList(nil, a.family())
+	list, err := listComplete(netlink.AddrList, nil, a.family())
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
@@ -229,7 +229,7 @@ func (a address) findInterface() (netlink.Link, int, error) {
 			return nil, 0, fmt.Errorf("interface %s: %w", a.nic, err)
 		}
 	}
-	routes, err := netlink.RouteList(nil, a.family())
+	routes, err := listComplete(netlink.RouteList, nil, a.family())
 	if err != nil {
 		return nil, 0, fmt.Errorf("list routes: %w", err)
 	}
@@ -345,7 +345,7 @@ func (c *Call) removeAddress(a address, index int) error {
 	if err != nil {
 		return fmt.Errorf("interface %d: %w", index, err)
 	}
-	list, err := netlink.AddrList(link, a.family())
+	list, err := listComplete(netlink.AddrList, link, a.family())
 	if err != nil {
 		return fmt.Errorf("list addresses: %w", err)
 	}

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"errors"
+	"time"
+
+	"github.com/vishvananda/netlink"
+)
+
+// An interrupted listing is attempted up to listAttempts times, with a pause of listPause in between.
+const listAttempts, listPause = 2000, 5 * time.Millisecond
+
+// listComplete calls a netlink listing function until the listing is complete. The kernel marks a
+// listing as interrupted if any entry changes meanwhile, for example because another resource starts.
+// Such a listing may lack entries, so it cannot show that an address is absent.
+func listComplete[T any](list func(netlink.Link, int) ([]T, error), link netlink.Link, family int) ([]T, error) {
+	for attempt := 1; ; attempt++ {
+		entries, err := list(link, family)
+		if !errors.Is(err, netlink.ErrDumpInterrupted) || attempt == listAttempts {
+			return entries, err
+		}
+		time.Sleep(listPause)
+	}
+}
