@@ -27,8 +27,8 @@ const (
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
-	// maxElectionWait is how long a restarted controller waits for a DC before it feeds the
-	// watchdog anyway.
+	// maxElectionWait is how long a restarted controller waits for a DC, or for a paused ring,
+	// before it feeds the watchdog anyway.
 	maxElectionWait = 2 * time.Second
 )
 
@@ -177,11 +177,13 @@ func (l *Node) logWithheldFeed(why string) {
 // mustAwaitOffer reports whether this controller must wait for a join offer from the DC
 // before feeding the watchdog. This applies if an earlier controller armed the watchdog.
 // The DC sends no offer to a controller that keeps crashing. If each new process fed the
-// watchdog, such a node could never be fenced.
+// watchdog, such a node could never be fenced. A missing offer is no refusal while there is no DC,
+// or while the ring delivers nothing. The lease alone limits the feeding then.
 func (l *Node) mustAwaitOffer() bool {
-	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+maxElectionWait
+	ringPauses := l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
+	joinStalls := (l.DC == (messaging.MemberID{}) || ringPauses) && l.Now.Mono >= l.Started+maxElectionWait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
-	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !electionStalls
+	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !joinStalls
 }
 
 // ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
