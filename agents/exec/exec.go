@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -121,6 +122,7 @@ type waiter struct {
 	exited chan struct{}
 	mu     sync.Mutex
 	reaped bool             // guarded by mu
+	killed []int            // the process groups that were killed; guarded by mu
 	state  *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
@@ -145,13 +147,20 @@ func (w *waiter) wait() {
 	w.state, _ = w.p.Wait() // does not block, because the process has exited
 }
 
-// kill kills the whole process group, unless the process has already been reaped.
+// kill kills the process and the commands that it runs, unless the process has already been reaped.
 func (w *waiter) kill() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.reaped {
-		_ = syscall.Kill(-w.p.Pid, syscall.SIGKILL)
+		w.killed = append(w.killed, killTree(w.p.Pid)...)
 	}
+}
+
+// groupSurvives reports whether a member of a killed process group is still alive.
+func (w *waiter) groupSurvives() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.killed, func(group int) bool { return GroupSurvives(agents.Process{PID: group}) })
 }
 
 // hasExited asks the kernel whether the process has exited. The exited channel can lag behind,
@@ -194,22 +203,21 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 	out.Stuck = w.survivesKill(ck)
 }
 
-// survivesKill waits for the killed process group to exit. It reports whether a member is still
+// survivesKill waits for the killed process groups to exit. It reports whether a member is still
 // alive after [UnkillableAfter].
 func (w *waiter) survivesKill(ck clock.Clock) bool {
-	groupSurvives := func() bool { return GroupSurvives(agents.Process{PID: w.p.Pid}) }
 	t := ck.NewTimer(UnkillableAfter)
 	defer t.Stop()
 	select {
 	case <-w.exited:
 	case <-t.C():
-		return !w.hasExited() || groupSurvives()
+		return !w.hasExited() || w.groupSurvives()
 	}
 	// The killed process has exited, but one of its children may still be stuck.
-	for groupSurvives() {
+	for w.groupSurvives() {
 		select {
 		case <-t.C():
-			return groupSurvives()
+			return w.groupSurvives()
 		default:
 			_, _ = unix.Poll(nil, groupPollMillis)
 		}

@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"os"
+	"slices"
+	"strconv"
+	"syscall"
+)
+
+// killTree kills the process group of a session leader, and the groups that the leader's commands
+// have created. For example, timeout(1) creates a process group, and "su -c" creates a session. It
+// returns the groups that it killed. The caller must know that the PID has not been reused.
+func killTree(leader int) []int {
+	var killed []int
+	// The search comes first, because a process loses its link to the leader when its parent dies.
+	for _, group := range groupsOf(leader, readProcesses()) {
+		if syscall.Kill(-group, syscall.SIGKILL) == nil {
+			killed = append(killed, group)
+		}
+	}
+	return killed
+}
+
+// groupsOf returns the process groups in the leader's session and in the sessions that descend from
+// it, starting with the leader's own group. Only descendants of the leader can be in those sessions.
+// A daemon is not found if it has its own session and its parent has exited.
+func groupsOf(leader int, processes map[int]stat) []int {
+	groups, sessions := []int{leader}, map[int]bool{leader: true}
+	for before := 0; len(sessions) > before; {
+		before = len(sessions)
+		for _, p := range processes {
+			if p.sess <= 1 || p.pgrp <= 1 || !sessions[p.sess] && !sessions[processes[p.ppid].sess] {
+				continue
+			}
+			sessions[p.sess] = true
+			if !slices.Contains(groups, p.pgrp) {
+				groups = append(groups, p.pgrp)
+			}
+		}
+	}
+	return groups
+}
+
+// readProcesses returns the state of all processes by PID.
+func readProcesses() map[int]stat {
+	processes := map[int]stat{}
+	names, _ := os.ReadDir("/proc")
+	for _, n := range names {
+		pid, err := strconv.Atoi(n.Name())
+		if err != nil {
+			continue
+		}
+		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
+		if st, ok := parseStat(b); ok {
+			processes[pid] = st
+		}
+	}
+	return processes
+}
