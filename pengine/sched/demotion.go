@@ -53,17 +53,25 @@ func (a *action) removesRole() bool {
 func (r *rsc) losesRole(task string) bool {
 	ending := false
 	for _, instance := range r.roleHolders() {
-		keeps := true
-		for _, p := range instance.primitives() {
-			has := len(p.ActiveOn) > 0 && (task == taskStop || p.Role == status.RolePromoted)
-			loses := has && slices.ContainsFunc(p.findTask(task, nil, false), (*action).interruptsResource)
-			ending, keeps = ending || loses, keeps && has && !loses
-		}
+		keeps, ends := instance.roleChange(task)
 		if keeps {
 			return false
 		}
+		ending = ending || ends
 	}
 	return ending
+}
+
+// roleChange reports whether all primitives of an instance stay started or promoted, depending on
+// the task, and whether a scheduled stop or demotion ends that role for any of them.
+func (r *rsc) roleChange(task string) (keeps, ends bool) {
+	keeps = true
+	for _, p := range r.primitives() {
+		has := len(p.ActiveOn) > 0 && (task == taskStop || p.Role == status.RolePromoted)
+		loses := has && slices.ContainsFunc(p.findTask(task, nil, false), (*action).interruptsResource)
+		keeps, ends = keeps && has && !loses, ends || loses
+	}
+	return keeps, ends
 }
 
 // restoresRoleFor reports whether an action starts or promotes a clone or bundle that first loses

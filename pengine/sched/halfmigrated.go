@@ -104,3 +104,32 @@ func (r *rsc) homeNode() *node {
 	}
 	return r.CurrentNode()
 }
+
+// relationAfter returns the relation with which an action follows another one. The stop on the
+// source of a completed migration only cleans up while the resource runs on its target, so it does
+// not make dependent resources or later group members stop.
+func (a *action) relationAfter(first *action, rel relation) relation {
+	if a.is(migrationAbort) && rel.is(relOrdered) && first.rsc != a.rsc && len(a.rsc.ActiveOn) > 0 &&
+		!a.rsc.activeOn(a.node) && a.s.c.IsRunByQuorate() {
+		return rel &^ (relThenImpliesFirst | relIntermediateStop)
+	}
+	return rel
+}
+
+// flagsBefore returns the flags with which an action precedes the stop or demotion of a
+// prerequisite. That stop or demotion cancels the migration of an action that has the flag
+// "migratable". The flag is therefore left out if the migration is half finished and the
+// prerequisite is a clone that keeps its role on the target.
+func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
+	target := a.rsc.MigrationTarget
+	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||
+		!a.s.c.IsRunByQuorate() {
+		return flags
+	}
+	for _, instance := range then.rsc.children {
+		if keeps, _ := instance.roleChange(then.task); keeps && instance.soleActiveNode() == target {
+			return flags &^ migratable
+		}
+	}
+	return flags
+}

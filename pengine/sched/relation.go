@@ -179,7 +179,7 @@ func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
 	}
 	for _, a := range thens {
 		if first != nil {
-			order(first, a, rel)
+			order(first, a, a.relationAfter(first, rel))
 		} else {
 			a.clear(runnable)
 		}
@@ -371,7 +371,7 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *orde
 	}
 	if in.rel.is(relThenImpliesFirst) {
 		if first.rsc != nil {
-			on(first.rsc, ff, optional, relThenImpliesFirst)
+			on(first.rsc, first.flagsBefore(then, ff), optional, relThenImpliesFirst)
 			ch |= s.demoteBeforeStop(first, then)
 		} else if !ff.is(optional) && first.is(runnable) {
 			first.clear(runnable)
