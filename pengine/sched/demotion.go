@@ -21,12 +21,13 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	if !clone.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
 		return 0
 	}
-	if then.rsc == nil || then.rsc.Top(true) == clone.Top(true) || !then.removesRole() || !s.c.IsRunByQuorate() {
+	if then.rsc == nil || then.rsc.Top(true) == clone.Top(true) || !s.c.IsRunByQuorate() {
 		return 0
 	}
+	everywhere := then.removesRole()
 	var ch changedActions
 	for _, instance := range clone.primitives() {
-		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) {
+		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) || !everywhere && !then.restartsBelow(instance) {
 			continue
 		}
 		for _, a := range append(instance.findTask(taskDemote, nil, false), instance.findTask(taskPromote, nil, false)...) {
@@ -46,6 +47,22 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 // false if a clone keeps at least one instance in the role.
 func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
+}
+
+// restartsBelow reports whether a clone's stop or demotion interrupts its instance on the node of a
+// promoted dependent resource, and that resource is to be promoted there again afterward.
+func (a *action) restartsBelow(dependent *rsc) bool {
+	n := dependent.soleActiveNode()
+	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || !a.rsc.isVariant(status.Clone) || n == nil {
+		return false
+	}
+	promoted := slices.ContainsFunc(dependent.findTask(taskPromote, nil, false), func(p *action) bool {
+		return p.node == n && p.is(runnable) && !p.is(optional)
+	})
+	return promoted && slices.ContainsFunc(a.rsc.children, func(instance *rsc) bool {
+		_, ends := instance.roleChange(a.task)
+		return ends && instance.soleActiveNode() == n
+	})
 }
 
 // losesRole reports whether the scheduled stops or demotions, depending on the task, leave no
@@ -121,13 +138,18 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 			continue
 		}
 		found = found || first.rsc.Variant != status.Primitive || then.rsc.Variant != status.Primitive
-		if in.rel.is(relFirstImpliesThen) && first.restoresRoleFor(then) {
+		if in.rel.is(relFirstImpliesThen) && (first.promotesInstances() || first.restoresRoleFor(then)) {
 			first.rsc.promoteAfterRestart()
 		}
 	}
 	if found {
 		s.update(then)
 	}
+}
+
+// promotesInstances reports whether an action stands for the promotions in a clone or bundle.
+func (a *action) promotesInstances() bool {
+	return a.rsc.Variant >= status.Clone && (instanceTask(a) == taskPromote || instanceTask(a) == taskPromoted)
 }
 
 // promoteAfterRestart requires the promotion of each instance that is demoted only because an

@@ -59,6 +59,42 @@ const dualPrimary = `clone drbd-clone meta.promotable=true meta.promoted-max=2 m
   primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
 `
 
+func TestDependentStopsWhenAnOrderRestartsOneOfTwoPromotedInstances(t *testing.T) {
+	for name, dependent := range map[string]string{
+		"primitive": "primitive top\nlocation l top n1 10\n",
+		"clone":     "clone top meta.interleave=true\n  primitive fs\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := settledStack(t, dualPrimary+dependent+`clone lower meta.interleave=true
+  primitive disk op.monitor=10s
+order o1 lower drbd-clone
+colocation c1 drbd-clone lower INFINITY
+order o2 drbd-clone top first-action=promote then-action=start
+colocation c2 top drbd-clone INFINITY with-rsc-role=Promoted`)
+			steps := stackSteps(afterResults(t, root, "disk_monitor_10000@n1=1").Result.Graph)
+			stops := slices.Contains(steps, "stop top on n1") || slices.Contains(steps, "stop fs on n1")
+			if slices.Contains(steps, "demote drbd on n1") && !stops {
+				t.Errorf("drbd is demoted under its dependent resource: %q", steps)
+			}
+		})
+	}
+}
+
+func TestInstanceIsDemotedWhileItsLocalPrerequisiteRestarts(t *testing.T) {
+	root := settledStack(t, dualPrimary+`clone dlm-clone meta.interleave=true
+  primitive dlm op.monitor=10s
+clone fs-clone meta.interleave=true
+  primitive fs
+order o1 dlm-clone drbd-clone first-action=start then-action=promote
+colocation c1 drbd-clone dlm-clone INFINITY
+order o2 drbd-clone fs-clone first-action=promote then-action=start
+colocation c2 fs-clone drbd-clone INFINITY with-rsc-role=Promoted`)
+	steps := stackSteps(afterResults(t, root, "dlm_monitor_10000@n1=1").Result.Graph)
+	if !slices.Contains(steps, "demote drbd on n1") {
+		t.Errorf("drbd stays promoted while dlm stops on its node: %q", steps)
+	}
+}
+
 // interruptAfter executes the next transition only up to the action with the given key.
 func interruptAfter(t *testing.T, root *etree.Element, key string) *etree.Element {
 	t.Helper()
