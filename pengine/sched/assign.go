@@ -111,6 +111,9 @@ func (r *rsc) handleUnassigned() {
 		case taskStart:
 			a.clear(runnable)
 		default:
+			if a.task == taskCancel && r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
+				continue // the demotion waits for this cancellation, and the stop waits for the demotion
+			}
 			if v, has := a.meta.lookup("interval"); has && v != "0" && a.meta.get("op_target_rc") != "7" {
 				a.clear(runnable)
 			}

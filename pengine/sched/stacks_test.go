@@ -95,6 +95,23 @@ colocation c2 fs-clone drbd-clone INFINITY with-rsc-role=Promoted`)
 	}
 }
 
+func TestPromotionsOrderedAfterEachOtherFailOver(t *testing.T) {
+	root := settledStack(t, `clone drbd-clone meta.promotable=true meta.interleave=true meta.migration-threshold=1
+  primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
+clone db-clone meta.promotable=true meta.interleave=true
+  primitive db op.monitor=10s op.monitor=11s,role=Promoted
+order o drbd-clone db-clone first-action=promote then-action=promote
+colocation c db-clone drbd-clone INFINITY rsc-role=Promoted with-rsc-role=Promoted`)
+	rep := afterResults(t, root, "drbd_monitor_11000@n1=9")
+	for range 3 {
+		rep = afterResults(t, rep.Output)
+	}
+	if steps := stackSteps(rep.Result.Graph); len(steps) > 0 {
+		t.Errorf("after three transitions, these actions are still planned (complete: %v): %q\nwarnings: %q, errors: %q",
+			rep.Complete, steps, rep.Result.Warnings, rep.Result.Errors)
+	}
+}
+
 // interruptAfter executes the next transition only up to the action with the given key.
 func interruptAfter(t *testing.T, root *etree.Element, key string) *etree.Element {
 	t.Helper()
