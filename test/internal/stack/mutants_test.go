@@ -88,6 +88,7 @@ var mutants = map[string][]edit{
 	"migration-target-shuts-down": {
 		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
 		{"pengine/replan/next.go", `if target != "" && a.outcomeUnknown`, "$0 && !MUTANT"},
+		{"pengine/status/migration.go", "fenceAbsentTarget(r *Resource, target *Node) {", "$0\nif MUTANT { return }"},
 		overlookArrivals,
 	},
 	"journal-misses-a-start": {
