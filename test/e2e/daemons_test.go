@@ -48,16 +48,8 @@ const pingConstraint = `<rsc_location id="connected" rsc="web"><rule id="connect
 </rule></rsc_location>`
 
 // This test kills each daemon in turn with SIGKILL, first on the DC and then on another node.
-//
-// Without fencing, a node must stop its resources if messagingd stays away for a token timeout.
-// The test raises that timeout, because a busy machine can take a second to restart a daemon.
 func TestClusterRecoversFromKilledDaemons(t *testing.T) {
-	c := newCluster(t, 3)
-	for _, n := range c.members() {
-		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {", "totem {\n\ttoken: 3000", 1))
-	}
-	c.start(c.members()...)
-	c.awaitOnline(c.members()...)
+	c := startedCluster(t, 3)
 	for _, n := range c.members() {
 		c.run(n, "attrd_updater", "-n", "pingd", "-U", "1000")
 	}
