@@ -180,7 +180,7 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	}
 }
 
-// stampWeak gives the document a [stamp] outside any term. The stamp can outrank the writes of
+// stampWeak sets the document's [stamp] outside any term. The stamp can outrank the writes of
 // absent replicas, so only a member that has all acknowledged writes may ask for it (see
 // [Core.onConfirm]).
 func (c *Core) stampWeak() {

@@ -77,7 +77,7 @@ func TestOutdatedShutdownIsNotRestoredToTheStatusSection(t *testing.T) {
 	}
 }
 
-// adoptCIB gives a node the CIB of a node that has been in a later majority.
+// adoptCIB replaces a node's CIB with that of a node that has been in a later majority.
 func (c *cluster) adoptCIB(n, from *simNode) {
 	n.root, n.table = from.root, from.table
 	n.deliverLater("cib", 0, step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A request to shut down is no evidence of a shutdown. Like Pacemaker's, the scheduler takes an absent node
+// A request to shut down does not prove a shutdown. Like Pacemaker's, the scheduler takes an absent node
 // with such a request to be down unless its history shows an active resource. But the history is incomplete
 // after a refresh, or while the node is being probed.
 

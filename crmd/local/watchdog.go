@@ -177,7 +177,7 @@ func (l *Node) logWithheldFeed(why string) {
 // mustAwaitOffer reports whether this controller must wait for a join offer from the DC
 // before feeding the watchdog. This applies if an earlier controller armed the watchdog.
 // The DC sends no offer to a controller that keeps crashing. If each new process fed the
-// watchdog, such a node could never be fenced. A missing offer is no refusal while there is no DC,
+// watchdog, such a node could never be fenced. A missing offer is not a refusal while there is no DC,
 // or while the ring delivers nothing. The lease alone limits the feeding then.
 func (l *Node) mustAwaitOffer() bool {
 	ringPauses := l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
