@@ -63,8 +63,13 @@ func Lookup(kind Kind, name string) (*Option, bool) {
 // the type is wrong, because that is a bug in the caller.
 func mustLookup(name string, types ...Type) *Option {
 	o, ok := Lookup(OfCluster, name)
-	invariant.Check(ok, "%q is not a known cluster option", name)
-	invariant.Check(len(types) == 0 || slices.Contains(types, o.Type), "cluster option %q is a %s, not a %v", name, o.Type, types)
+	// invariant.Check would allocate its arguments on every call, and this function is hot.
+	switch {
+	case !ok:
+		invariant.Unreachable("%q is not a known cluster option", name)
+	case len(types) > 0 && !slices.Contains(types, o.Type):
+		invariant.Unreachable("cluster option %q is a %s, not a %v", name, o.Type, slices.Clone(types))
+	}
 	return o
 }
 
@@ -86,8 +91,9 @@ func (c Cluster) Set(name string) bool {
 
 // Text returns the value of an option as text, or its default. The value of a Select option is returned in
 // its canonical spelling.
-func (c Cluster) Text(name string) string {
-	o := mustLookup(name)
+func (c Cluster) Text(name string) string { return c.text(mustLookup(name)) }
+
+func (c Cluster) text(o *Option) string {
 	v, ok := c.rawValue(o)
 	if !ok {
 		return o.Default
@@ -101,15 +107,14 @@ func (c Cluster) Text(name string) string {
 
 // Bool returns the value of a boolean option.
 func (c Cluster) Bool(name string) bool {
-	mustLookup(name, Boolean)
-	v, _ := value.Bool(c.Text(name))
+	v, _ := value.Bool(c.text(mustLookup(name, Boolean)))
 	return v
 }
 
 // Duration returns the value of a duration or timeout option. Only a timeout can be negative.
 func (c Cluster) Duration(name string) time.Duration {
 	o := mustLookup(name, Duration, Timeout)
-	text := strings.TrimSpace(c.Text(name))
+	text := strings.TrimSpace(c.text(o))
 	if rest, negative := strings.CutPrefix(text, "-"); negative && o.Type == Timeout {
 		d, _ := value.Duration(rest)
 		return -d
@@ -120,8 +125,7 @@ func (c Cluster) Duration(name string) time.Duration {
 
 // Int returns the value of a numeric option. INFINITY is returned as [value.Infinity].
 func (c Cluster) Int(name string) int {
-	mustLookup(name, Integer, Score, Percentage)
-	text := c.Text(name)
+	text := c.text(mustLookup(name, Integer, Score, Percentage))
 	if n, ok := value.Int(text); ok {
 		return int(n)
 	}
