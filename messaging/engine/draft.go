@@ -194,6 +194,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		r.Switch(d.Wire)
 	}
+	e.keepPortsIfUseful()
 	// Both the old and the new addresses are accepted until retireOldConfig is called.
 	e.known.staged.Store(sourcesOf(&old))
 	e.known.present.Store(sourcesOf(c))

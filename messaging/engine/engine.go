@@ -237,6 +237,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		return err
 	}
 	defer e.closeWire()
+	e.keepPortsIfUseful()
 	e.announce("notice", "MAIN", "Corosync Cluster Engine ('%s'): started and ready to provide service.", e.cfg.Version)
 	e.wg.Add(1)
 	go e.reserveRingNumbers(saved)
@@ -247,6 +248,7 @@ func (e *Engine) Run(ctx context.Context) error {
 		e.announce("notice", "MAIN", "Node was shut down by a signal")
 		e.now = e.cfg.Clock.Now()
 		e.step(&totem.Leave{})
+		e.keepPorts(false)
 	}
 	return e.fatalErr
 }

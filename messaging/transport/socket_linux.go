@@ -44,6 +44,25 @@ func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	return net.FilePacketConn(f)
 }
 
+// reuseUDP turns the socket of a previous process into a connection, and closes the file. It
+// discards the queued packets, which say nothing about who is alive now.
+func reuseUDP(f *os.File, at netip.AddrPort, dscp int) (net.PacketConn, error) {
+	defer func() { _ = f.Close() }() // the connection has its own copy of the descriptor
+	fd := int(f.Fd())
+	if err := setDSCP(fd, at.Addr().Is4(), dscp); err != nil {
+		return nil, err
+	}
+	const maxQueued = 1 << 16 // ends the loop if packets arrive faster than they are discarded
+	for _, queue := range []int{unix.MSG_ERRQUEUE, 0} {
+		for range maxQueued {
+			if _, _, err := unix.Recvfrom(fd, nil, queue|unix.MSG_DONTWAIT); errors.Is(err, unix.EAGAIN) {
+				break
+			}
+		}
+	}
+	return net.FilePacketConn(f)
+}
+
 // setDSCP sets the DSCP of outgoing packets, which is the upper six bits of the traffic
 // class byte.
 func setDSCP(fd int, v4 bool, dscp int) error {

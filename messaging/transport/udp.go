@@ -57,11 +57,14 @@ type UDP struct {
 	wg      sync.WaitGroup
 	stats   struct{ txPackets, txBytes, txErrors, rxPackets, rxBytes, rxErrors atomic.Uint64 }
 	failed  failureCounts
+
+	inherited inheritedSockets // empty once Open has returned
 }
 
 type socket struct {
 	cfg      LinkConfig
 	group    bool // the socket receives multicast or broadcast
+	kept     bool // systemd holds a copy of the socket
 	conn     *net.UDPConn
 	raw      syscall.RawConn
 	sender   *sender
@@ -87,9 +90,12 @@ func (s *socket) close() error {
 
 // Open binds the sockets of all links and begins to receive.
 func Open(links []LinkConfig, handler Handler, log *slog.Logger) (*UDP, error) {
-	u := &UDP{log: log, handler: handler, byLink: map[int]*socket{}, closed: make(chan struct{})}
+	u := &UDP{log: log, handler: handler, byLink: map[int]*socket{}, closed: make(chan struct{}), inherited: inherit()}
 	if err := u.Stage(links); err != nil {
-		return nil, errors.Join(err, u.Close())
+		return nil, errors.Join(err, u.inherited.release(), u.Close())
+	}
+	if err := u.inherited.release(); err != nil {
+		log.Warn("cannot close the ports of the previous configuration", "error", err)
 	}
 	u.Switch(links)
 	return u, nil
@@ -97,7 +103,7 @@ func Open(links []LinkConfig, handler Handler, log *slog.Logger) (*UDP, error) {
 
 // openLink binds the sockets of one link. The sending socket is first in the result.
 func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
-	s, err := listen(l, l.Bind, false)
+	s, err := u.listen(l, l.Bind, false)
 	if err != nil {
 		return nil, fmt.Errorf("transport: bind link %d to %s: %w", l.Link, l.Bind, err)
 	}
@@ -111,7 +117,7 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 	if err := reach(s); err != nil {
 		return nil, errors.Join(fmt.Errorf("transport: link %d: send to group %s: %w", l.Link, l.Group, err), s.close())
 	}
-	g, err := listen(l, l.Group, true)
+	g, err := u.listen(l, l.Group, true)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("transport: bind link %d to group %s: %w", l.Link, l.Group, err), s.close())
 	}
@@ -125,8 +131,15 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 	return []*socket{s, g}, nil
 }
 
-func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
-	pc, err := bindUDP(at, group, l.DSCP)
+func (u *UDP) listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
+	var pc net.PacketConn
+	var err error
+	kept := u.inherited.take(at)
+	if kept != nil {
+		pc, err = reuseUDP(kept, at, l.DSCP)
+	} else {
+		pc, err = bindUDP(at, group, l.DSCP)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +153,8 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	}
 	enlargeBuffers(conn)
 	s := &socket{
-		cfg: l, group: group, conn: conn, raw: raw, sender: newSender(raw), segment: !group && canSegment(conn),
+		cfg: l, group: group, kept: kept != nil,
+		conn: conn, raw: raw, sender: newSender(raw), segment: !group && canSegment(conn),
 		addrs: map[netip.AddrPort]socketName{}, runIndex: map[netip.AddrPort]int{}, closed: make(chan struct{}),
 	}
 	return s, nil

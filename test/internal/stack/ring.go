@@ -195,7 +195,8 @@ func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	case b.m.side == missing.m.side && missing.left:
 		return 0
 	case b.m.side == missing.m.side && missing.dead && missing.m.on:
-		return restartGrace
+		// The port stays open for as long as systemd intends to restart the daemon.
+		return n.w.randomBetween(restartGrace, max(restartGrace, token))
 	}
 	return n.w.randomBetween(token, token*5/4)
 }

@@ -1,0 +1,107 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package transport
+
+import (
+	"errors"
+	"net/netip"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/coreos/go-systemd/v22/activation"
+	"golang.org/x/sys/unix"
+)
+
+// This file keeps the ring's ports open while systemd restarts a daemon that has crashed.
+//
+// Peers take a closed port as evidence that the daemon is gone, and stop waiting for it after
+// about a second. A restart on a busy machine can take longer. The daemon therefore deposits its
+// sockets in systemd's file descriptor store. The ports then stay open for as long as systemd
+// intends to restart the daemon, and the peers wait as long as they do for any silent node.
+
+// KeepPorts sets whether the ports of the links that are in use stay open if this process dies.
+// It must be called again after [UDP.Switch]. Without systemd, it has no effect.
+func (u *UDP) KeepPorts(keep bool) {
+	for _, s := range u.socks {
+		if err := s.setKept(keep && !s.group && u.isInUse(s)); err != nil {
+			u.log.Warn("cannot tell systemd whether to keep a port open during a restart",
+				"link", s.cfg.Link, "keep", keep, "error", err)
+		}
+	}
+}
+
+// setKept adds the socket to systemd's store or removes it.
+func (s *socket) setKept(keep bool) (err error) {
+	switch {
+	case keep == s.kept:
+		return nil
+	case keep:
+		// Without FDPOLL=0, systemd would drop the socket at the first ICMP error.
+		state := "FDSTORE=1\nFDPOLL=0\nFDNAME=" + storedName(s.cfg.Bind)
+		var sendErr error
+		err = s.raw.Control(func(fd uintptr) { sendErr = notifySystemd(state, unix.UnixRights(int(fd))) })
+		err = errors.Join(err, sendErr)
+	default:
+		err = removeStored(storedName(s.cfg.Bind))
+	}
+	if err == nil {
+		s.kept = keep
+	}
+	return err
+}
+
+// storedName returns the name of a socket in systemd's store, which does not allow colons.
+func storedName(at netip.AddrPort) string { return strings.ReplaceAll(at.String(), ":", "_") }
+
+func removeStored(name string) error { return notifySystemd("FDSTOREREMOVE=1\nFDNAME="+name, nil) }
+
+// notifySystemd sends a notification with optional file descriptors. The go-systemd library
+// cannot send those. The call never blocks, because it runs on the goroutine of the ring.
+func notifySystemd(state string, rights []byte) error {
+	path := os.Getenv("NOTIFY_SOCKET")
+	if path == "" {
+		return nil
+	}
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	err = unix.Sendmsg(fd, []byte(state), rights, &unix.SockaddrUnix{Name: path}, unix.MSG_DONTWAIT)
+	return errors.Join(err, unix.Close(fd))
+}
+
+// inheritedSockets holds the sockets that systemd has kept for this process, by their stored names.
+type inheritedSockets map[string]*os.File
+
+// inherit returns the sockets of the previous process. Only the first call finds any.
+func inherit() inheritedSockets {
+	inheritMu.Lock()
+	defer inheritMu.Unlock()
+	files := inheritedSockets{}
+	for _, f := range activation.Files(true) {
+		files[f.Name()] = f
+	}
+	return files
+}
+
+// inheritMu ensures that only one caller takes the inherited file descriptors.
+var inheritMu sync.Mutex
+
+// take returns the inherited socket that is bound to an address, or nil if there is none.
+func (in inheritedSockets) take(at netip.AddrPort) *os.File {
+	f := in[storedName(at)]
+	delete(in, storedName(at))
+	return f
+}
+
+// release closes the sockets that were not taken, because the configuration has changed.
+func (in inheritedSockets) release() error {
+	var errs []error
+	for name, f := range in {
+		errs = append(errs, removeStored(name), f.Close())
+	}
+	clear(in)
+	return errors.Join(errs...)
+}

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// A busy machine may take seconds to restart messagingd. The peers must then wait for the token
+// timeout. If systemd does not restart the daemon at all, they must not wait for it.
+func TestPeersWaitForMessagingOnlyWhileItIsRestarted(t *testing.T) {
+	c := newCluster(t, 3)
+	for _, n := range c.members() {
+		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))
+	}
+	c.start(c.members()...)
+	c.awaitOnline(c.members()...)
+	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
+	c.awaitIdle()
+
+	c.overrideMessaging(active, "RestartSec=4s")
+	for range 2 { // the second restart depends on a socket that the daemon has inherited
+		c.killDaemon(active, active, daemonName{"messagingd", true})
+	}
+	if r := c.Fence().Records(); len(r) != 0 {
+		t.Fatalf("got fencing operations %+v, want none", r)
+	}
+
+	c.overrideMessaging(active, "Restart=no")
+	active.Signal("messagingd", syscall.SIGKILL)
+	next := c.awaitMove(active, settleTimeout)
+	if log := c.run(next, "journalctl", "-u", "quorate-messagingd"); !strings.Contains(log, "its kernel refuses packets") {
+		t.Errorf("%s did not notice the closed port of %s:\n%s", next.Name, active.Name, log)
+	}
+}
+
+// overrideMessaging changes a setting of messagingd's unit until the node reboots.
+func (c *cluster) overrideMessaging(n *lab.Node, setting string) {
+	c.t.Helper()
+	const dir = "/run/systemd/system/quorate-messagingd.service.d"
+	c.run(n, "sh", "-c", `mkdir -p "$0" && printf '[Service]\n%s\n' "$1" >"$0/test.conf"`, dir, setting)
+	c.run(n, "systemctl", "daemon-reload")
+}
