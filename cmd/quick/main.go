@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/quick"
+	"github.com/quorate/quorate/cmd/internal/early"
 )
 
 func main() {
@@ -25,6 +26,9 @@ func main() {
 	tools := quick.Tools()
 	for _, t := range tools {
 		if t.Name == name {
+			if !t.Brief {
+				early.RestoreProcessors()
+			}
 			stdio := cli.OS(name)
 			os.Exit(quick.CarryOut(signalContext(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
 		}
