@@ -113,6 +113,7 @@ func (r *agentRun) begin() {
 // does its work later.
 func (r *agentRun) hangInKernel(lasts time.Duration) {
 	r.unkillable = true
+	r.m.fencingStatus.inDoubt[r.op.Resource] = true
 	r.after(r.op.Timeout+killGrace, func() {
 		r.done(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
 	})
@@ -219,9 +220,12 @@ func (r *agentRun) interrupt() {
 		return
 	}
 	r.exit()
+	if r.spec == nil || r.op.Interval > 0 {
+		return
+	}
+	r.m.fencingStatus.inDoubt[r.op.Resource] = true
 	s := r.m.services[r.op.Resource]
 	switch {
-	case r.spec == nil || r.op.Interval > 0:
 	case r.w.coin():
 		r.completeAction()
 	case r.op.Action == "start" && s != nil && !s.started:

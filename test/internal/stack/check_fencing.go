@@ -53,6 +53,9 @@ type fencingStatus struct {
 	// incoming holds the latest migrate_to agent of each resource that has begun to migrate to the machine. The entry
 	// stays until an agent on the machine has found out whether the resource arrived, or has stopped it.
 	incoming map[string]*agentRun
+	// inDoubt holds the resources whose agent has failed or was interrupted in this boot, and that have not been
+	// stopped or probed since. Chance decides whether such an agent leaves a service behind.
+	inDoubt map[string]bool
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
@@ -76,7 +79,7 @@ func (w *world) noteFencingCause(m *machine, cause string) {
 func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
-	st.deception = undeceived
+	st.deception, st.inDoubt = undeceived, map[string]bool{}
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
@@ -170,9 +173,14 @@ func (w *world) onCleanLeave(b *bus) {
 	// to report the last stops, and the node did not leave in the middle of its join.
 	st := &m.fencingStatus
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
-	if len(m.services) == 0 && !connected && st.lastingCause == "" && reported {
+	if !m.mayHaveServices() && !connected && st.lastingCause == "" && reported {
 		w.recordKnownDown(m, b, orderlyShutdown)
 	}
+}
+
+// mayHaveServices reports whether a machine runs a service, or whether its agents have left that open.
+func (m *machine) mayHaveServices() bool {
+	return len(m.services) > 0 || len(m.fencingStatus.inDoubt) > 0
 }
 
 // onMigrationBegun records that a resource may arrive on a cluster node.
@@ -198,7 +206,7 @@ func (st *fencingStatus) settleMigration(op lrmd.Op) {
 
 func (w *world) onRemoteCleanLeave(m, holder *machine) {
 	w.noteFencingCause(m, "it has left")
-	if len(m.services) == 0 && m.fencingStatus.lastingCause == "" && holder.procs[controllerDaemon].running() {
+	if !m.mayHaveServices() && m.fencingStatus.lastingCause == "" && holder.procs[controllerDaemon].running() {
 		w.recordKnownDown(m, holder.bus, orderlyShutdown)
 	}
 }
@@ -249,6 +257,9 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 	}
 	if ok && res.Status == lrmd.StatusDone {
 		m.fencingStatus.settleMigration(op)
+		if op.Action == "stop" || actionName(op) == "probe" {
+			delete(m.fencingStatus.inDoubt, op.Resource)
+		}
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {

@@ -138,7 +138,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
 		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
-		detached := m.on && !m.enabled && len(m.services) > 0
+		detached := m.on && !m.enabled && m.mayHaveServices()
 		switch {
 		case !troubled:
 		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
