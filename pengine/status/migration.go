@@ -259,6 +259,12 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if t != nil && t.Online && h.isUnknownOn(target) {
+		// The resource has left the source, so it must start again unless the probe finds it on the target.
+		// A probe that finds it ends the transition before the stop.
+		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
+			r.Set(Failed | StopIfFailed)
+			r.Clear(Migratable)
+		}
 		return
 	}
 	if activeOnTarget {
