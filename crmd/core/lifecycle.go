@@ -34,26 +34,41 @@ func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
 	c.checkCrashLoop(n)
 }
 
+// checkCrashLoop begins or ends the crash loop or the evacuation of a node.
+func (c *Core) checkCrashLoop(n *peer.Node) {
+	c.updateCrashLoop(n)
+	c.checkCrashLoops()
+}
+
+// checkCrashLoops ends the crash loops and evacuations whose controllers have stayed up. It sets the timer for the
+// first of the others, so that one controller that keeps restarting does not postpone the return of another.
 func (c *Core) checkCrashLoops() {
+	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
-		if c.view.Record(n).Is(nodes.CrashLooping) {
-			c.checkCrashLoop(n)
+		if r := c.view.Record(n); !n.Online() || !r.Is(nodes.CrashLooping) && !r.Evacuating() {
+			continue
 		}
+		if next := c.updateCrashLoop(n); next.Set && (!first.Set || next.At < first.At) {
+			first = next
+		}
+	}
+	if first.Set {
+		c.view.Emit(step.SetTimer{Name: timerCrashLoop, At: first.At})
 	}
 }
 
-// checkCrashLoop begins or ends the crash loop of a node's controller.
-func (c *Core) checkCrashLoop(n *peer.Node) {
+func (c *Core) updateCrashLoop(n *peer.Node) (next nodes.Mark) {
 	v := c.view
 	r := v.Record(n)
-	before := r.State()
-	next := r.CheckCrashLoop(v.Now.Mono, v.Cfg.Grace, v.Options.Bool("stonith-enabled"))
-	if next.Set {
-		v.Emit(step.SetTimer{Name: timerCrashLoop, At: next.At})
+	before, wasEvacuating := r.State(), r.Evacuating()
+	next = r.CheckCrashLoop(v.Now.Mono, v.Cfg.Grace, v.Options.Bool("stonith-enabled"))
+	if r.Evacuating() && !wasEvacuating {
+		v.Log(step.Error, "moving all resources away from a node because its controller keeps dying", "node", n.Name)
 	}
-	if r.State() != before && c.dc != nil {
+	if (r.State() != before || r.Evacuating() != wasEvacuating) && c.dc != nil {
 		c.dc.CrashLoopChanged(n)
 	}
+	return next
 }
 
 // noteRemoteContact stops treating a remote node as down once the DC sends an action to it or

@@ -32,6 +32,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		if from == c.view.DC {
 			c.dcState = *m.DCState
 			c.noteMissedJoins()
+			c.noteImmovableResources()
 		}
 	case m.FenceEvent != nil:
 		// Only the current DC may begin a fencing operation. A former DC would never finish it.
@@ -73,6 +74,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		if m.JoinConfirm != nil {
 			c.view.Record(n).Joined(c.view.Now.Mono)
 			c.view.Record(n).Apply(nodes.JoinConfirmed, c.view.Now.Mono)
+			c.noteEvacuationProgress(n, m.JoinConfirm)
 		}
 	}
 }

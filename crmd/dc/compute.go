@@ -72,6 +72,9 @@ func (t *transitions) maybeRunScheduler() {
 	if t.concurrent != nil {
 		root = t.concurrent.ledger.Show(root)
 	}
+	if members := t.membersToEvacuate(); len(members) > 0 {
+		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
+	}
 	t.Emit(step.SetTimer{Name: timerCompute, At: t.Now.Mono + computeLimit})
 	t.Emit(step.Compute{Token: t.computing, Req: pengine.Request{
 		CIB: document.Compact(t.dropLostShutdowns(t.withLostQuorum(root))), Now: t.Now.Wall,

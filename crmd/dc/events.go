@@ -75,7 +75,7 @@ func (d *Controller) ControllerLost(n *peer.Node) {
 	d.transitions.invalidate("controller of " + n.Name + " lost")
 }
 
-// CrashLoopChanged handles the beginning or the end of a crash loop of a node's controller.
+// CrashLoopChanged handles the beginning or the end of a node's crash loop or evacuation.
 func (d *Controller) CrashLoopChanged(n *peer.Node) {
 	d.transitions.invalidate("the crash loop of the controller on " + n.Name + " began or ended")
 	d.joins.offerNewcomers()

@@ -14,6 +14,8 @@ const (
 	crashWindow = 30 * time.Second
 	// stableAfter is how long a controller has to stay up to end a crash loop.
 	stableAfter = 10 * time.Second
+	// evacuationTimeout is how long an evacuation may last without progress.
+	evacuationTimeout = 15 * time.Second
 )
 
 // crashHistory tracks the recent deaths of a node's controller.
@@ -22,6 +24,9 @@ type crashHistory struct {
 	unjoined  int             // the number of deaths since a controller last completed a join
 	grace     Mark            // when the grace period began
 	startedAt time.Duration   // when the current controller entered the group
+	// evacuation is when the node's evacuation began or last made progress. It is set only during an evacuation.
+	evacuation Mark
+	operations string // see [Record.NoteOperations]
 }
 
 func (c *crashHistory) died(now time.Duration) {
@@ -68,27 +73,47 @@ func (r *Record) GraceExpired(now, grace time.Duration) bool {
 	return true
 }
 
-// CheckCrashLoop applies [CrashLoopBegan] or [CrashLoopEnded] if one is due. It returns the time at
+// Evacuating reports whether the DC must move all resources away from the node, because its controller keeps
+// dying and fencing is disabled. Ignoring the controller at once would start those resources a second time.
+func (r *Record) Evacuating() bool { return r.crashes.evacuation.Set }
+
+// ExtendEvacuation restarts the timeout of the node's evacuation, if there is one.
+func (r *Record) ExtendEvacuation(now time.Duration) { r.crashes.evacuation.At = now }
+
+// NoteOperations stores a summary of the operations that an evacuation may wait for, and reports whether it has changed.
+func (r *Record) NoteOperations(summary string) (changed bool) {
+	changed = summary != r.crashes.operations
+	r.crashes.operations = summary
+	return changed
+}
+
+// CheckCrashLoop begins or ends a crash loop or an evacuation if that is due. It returns the time at
 // which it must be called again. Call it also whenever the node's controller dies or sends an
 // [Introduction].
 //
-// A crash loop begins when a controller dies again after the grace period, with no join in between. If fencing
-// is enabled, it also begins after crashLimit deaths within crashWindow. Without fencing, controllers that do
-// complete their joins are tolerated, because giving up on the node would start its resources a second time.
+// A crash loop begins when a controller dies again after the grace period, with no join in between. It also
+// begins after crashLimit deaths within crashWindow. Without fencing, those deaths first begin an evacuation,
+// and the crash loop begins only when the evacuation has stopped making progress. A controller that lives longer
+// than the grace period leaves the DC time to work, so its death begins no evacuation.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {
 	case r.Is(Restarting):
 		neverJoins := c.unjoined > 1 && (!c.grace.Set || now >= c.grace.At+grace)
-		frequent := len(c.recent) == crashLimit && now-c.recent[0] <= crashWindow
-		if neverJoins || frequent && fencing && c.recent[crashLimit-1] == now && c.unjoined == 1 {
+		frequent := len(c.recent) == crashLimit && now-c.recent[0] <= crashWindow &&
+			c.recent[crashLimit-1] == now && c.unjoined == 1
+		evacuated := r.Evacuating() && now >= c.evacuation.At+evacuationTimeout
+		if neverJoins || evacuated || frequent && fencing {
+			c.evacuation = Mark{}
 			r.Apply(CrashLoopBegan, now)
+		} else if frequent && !r.Evacuating() && now < c.startedAt+grace {
+			c.evacuation = MarkAt(now)
 		}
-	case r.Is(CrashLooping) && r.hasController() && r.identity.voted:
+	case (r.Is(CrashLooping) || r.Evacuating()) && r.hasController() && r.identity.voted:
 		if now < c.startedAt+stableAfter {
 			return MarkAt(c.startedAt + stableAfter)
 		}
-		r.Missing = Mark{}
+		r.Missing, c.evacuation = Mark{}, Mark{}
 		r.Apply(CrashLoopEnded, now)
 	}
 	return Mark{}

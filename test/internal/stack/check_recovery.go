@@ -74,10 +74,22 @@ func (w *world) beforeStep(l Line) {
 		harmless = d != messagingDaemon && m.remote == nil && w.isQuietFor(restTime)
 	}
 	rc := &w.recovery
+	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
 	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime))
 	w.noteNewWork()
 	w.noCauseToStop, w.activeAt = calm, w.now
 	w.faultsUntil = max(w.faultsUntil, w.now)
+}
+
+// probationTime is how long a controller must stay up after a crash loop before its node gets resources
+// again, with a margin for the join.
+const probationTime = 11 * time.Second
+
+// mayReturnFromCrashLoop reports whether the cluster may not have readmitted a node whose controller kept
+// dying. The node's return is a cause to move resources, although the cluster looks quiet until then.
+func (w *world) mayReturnFromCrashLoop(m *machine) bool {
+	loop := m.looping[controllerDaemon]
+	return w.cfg.fencing == "none" && loop.until > 0 && w.now < loop.until+loop.lives+loop.down+probationTime
 }
 
 // checkRecovery reports whether the cluster still has a recovery to perform and is able to
