@@ -119,7 +119,8 @@ func (r *record) mark() Mark {
 	}
 	w := r.Written
 	head := fmt.Sprintf(headFormat, w.Term.Major, w.Term.Minor, w.Index, w.Weak, r.Last.Count, cmp.Or(r.Last.Group, "-"))
-	return Mark{Base: string(base), Head: head}
+	// The mark is stored in an XML comment, which cannot contain "--". A ticket's name can.
+	return Mark{Base: strings.ReplaceAll(string(base), "--", `-\u002d`), Head: head}
 }
 
 // parseMark decodes the replication record in a mark. If the mark is unreadable, the
