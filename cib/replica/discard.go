@@ -85,8 +85,8 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails the unacknowledged configuration writes after this replica has adopted
-// another member's configuration. Nothing proves that the adopted configuration contains
+// failWaiting fails the unacknowledged durable writes after this replica has adopted
+// another member's configuration or grants. Nothing proves that the adopted document contains
 // those writes: just before a group splits, each side may apply a different write at the
 // same position in the message order.
 func (c *Core) failWaiting() {
@@ -95,7 +95,7 @@ func (c *Core) failWaiting() {
 			o.err = &cib.Error{
 				Code: cib.CodeTimeout,
 				What: cib.OutcomeOpen,
-				Msg:  "The configuration was replaced by that of another node: it is not known whether the change took effect",
+				Msg:  "The CIB was replaced by that of another node: it is not known whether the change took effect",
 			}
 		}
 	}

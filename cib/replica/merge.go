@@ -37,6 +37,9 @@ func (c *Core) installMerged(ch choice) {
 	c.grants, c.doubts = status.Grants.updatedFrom(root, ""), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
+	if c.grants.exceed(own) {
+		c.failWaiting() // a waiting write may be a revocation that did not know of the grant
+	}
 
 	old := c.root
 	if document.Equal(old, root) {

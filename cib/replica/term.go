@@ -166,10 +166,11 @@ func (c *Core) writesInTerm(origin messaging.MemberID) bool {
 }
 
 // stampWrite records that a member has written the configuration. The write gets a [stamp] only if
-// it belongs to a term.
+// it belongs to a term. In a major term, every write does, even if its origin has reported a loss of
+// quorum: [Core.stampUnchanged] relies on such a term having no unstamped changes.
 func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
-	c.auth.stamped = c.writesInTerm(origin)
+	c.auth.stamped = c.writesInTerm(origin) || c.auth.established && c.auth.standing == standingMajority
 	written := &c.record.Written
 	switch {
 	case !c.auth.stamped:

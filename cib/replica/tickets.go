@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -133,6 +134,39 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	c.grants, c.record.Granted = next, next
 	c.checkpointDue = true
 	return revoked
+}
+
+// mayRevoke reports whether the write that was just applied has changed, deleted or named a ticket
+// that is now not granted. Its client relies on that state as on a revocation, even if this replica
+// knew of no grant. The status section may be outdated, or an earlier revocation not yet stored.
+func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
+	for before := range document.Children(ticketsOf(old), "ticket_state") {
+		id := document.ID(before)
+		if c.grants[id] != "" {
+			continue
+		}
+		after := document.ChildWith(ticketsOf(c.root), "ticket_state", "id", id)
+		if after == nil || !document.Equal(before, after) || namesTicket(data, id) {
+			return true
+		}
+	}
+	return false
+}
+
+// namesTicket reports whether a request's data appears to contain the state of a ticket.
+func namesTicket(data []byte, id string) bool {
+	return bytes.Contains(data, []byte("<ticket_state")) &&
+		(bytes.Contains(data, []byte(`"`+id+`"`)) || bytes.Contains(data, []byte(`'`+id+`'`)))
+}
+
+// exceed reports whether g includes a ticket that the other map lacks.
+func (g grants) exceed(other grants) bool {
+	for id := range g {
+		if other[id] == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // revokeDoubtedGrants ends the doubted grants of each ticket that a write has revoked or deleted,

@@ -66,7 +66,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	switch {
 	case out.Config:
 		return out.Result, changesConfig, nil
-	case revoked && c.hasTerms():
+	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data)):
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// Node 1 loses its quorum lease for a moment, while its group keeps a major term. A change that it
+// makes in that moment is repeated with quorum. After a power failure, node 3 lacks the change,
+// starts first, and accepts writes without quorum.
+func TestWriteRepeatedAfterLapseOfQuorumIsKept(t *testing.T) {
+	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			w.quiet = true
+			first, slow := w.nodes[0], w.nodes[2]
+			for i, req := range []cib.Request{putResource("again"), second} {
+				view := w.quorumView(0)
+				view.Quorate = i > 0
+				w.handle(first, &Quorum{View: view})
+				w.drain(slow)
+				first.asked[first.next+1] = "again"
+				w.request(first, req)
+				w.drain(slow)
+			}
+			if !w.safe["again"] {
+				t.Fatal("the repetition was not acknowledged with quorum")
+			}
+			w.powerOff()
+			w.start(slow)
+			w.drain()
+			w.commit(slow, 2)
+			w.healAndDrain()
+			w.wantKeptIfAcknowledged("again")
+		})
+	}
+}
+
+// Node 1 is cut off and misses a grant. Node 2 then reboots into node 1's ring, so that the ring has
+// quorum before node 2's replica runs. A client revokes the ticket on node 1, whose status section
+// does not show the grant, and node 3 returns with the grant.
+func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
+	modify := func(attrs string) cib.Request {
+		data := []byte(`<tickets><ticket_state id="main" ` + attrs + `/></tickets>`)
+		return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data}
+	}
+	for name, req := range map[string]cib.Request{
+		"revoke":                 modify(`granted="false"`),
+		"revoke and set another": modify(`granted="false" owner="2"`),
+		"delete":                 {Op: cib.OpDelete, Section: "status", Data: []byte(`<ticket_state id="main"/>`)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			w.quiet = true
+			outdated, other, holder := w.nodes[0], w.nodes[1], w.nodes[2]
+			w.setTicket(holder, true)
+			w.setTicket(holder, false)
+			w.drain()
+			w.isolate(outdated)
+			w.drain()
+			w.setTicket(holder, true)
+			w.drain()
+			w.crash(other)
+			w.part[other.id] = w.part[outdated.id]
+			w.boot(other)
+			w.drain()
+			outdated.asked[outdated.next+1] = "revocation"
+			w.request(outdated, req)
+			w.drain()
+			w.healAndDrain()
+			if w.acked["revocation"] && isGranted(holder.core) {
+				t.Error("the revocation was acknowledged with quorum, but the ticket is still granted")
+			}
+		})
+	}
+}
+
+// A revocation waits for slow disks. The ticket manager sends it again with a new expiry time. The
+// second request must wait too, because the grant returns if the two nodes lose power.
+func TestRepeatedRevocationWithOtherAttributesWaitsForDisks(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	first := w.nodes[0]
+	w.setTicket(first, true)
+	w.drain()
+	w.setTicket(first, false)
+	first.asked[first.next+1] = "revocation"
+	data := []byte(`<ticket_state id="main" granted="false" expires="2"/>`)
+	w.request(first, cib.Request{Op: cib.OpModify, Section: "status", Data: data})
+	w.drain(w.nodes...)
+	if w.acked["revocation"] {
+		t.Error("the revocation was acknowledged before any disk had it")
+	}
+	w.drain()
+	if !w.acked["revocation"] {
+		t.Error("the revocation was never acknowledged")
+	}
+}
