@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 )
 
 // A Scope is a part of the CIB that holds name-value pairs. The names are those of crm_attribute --type.
@@ -122,9 +123,9 @@ func (p Place) Deletion() cib.Request {
 	section, owner := string(p.Scope), ""
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
-		section, owner = "nodes", "/node[@id="+literal(p.NodeID)+"]"
+		section, owner = "nodes", "/node[@id="+xpath.Literal(p.NodeID)+"]"
 	case ScopeStatus:
-		owner = "/node_state[@id=" + literal(p.NodeID) + "]/transient_attributes"
+		owner = "/node_state[@id=" + xpath.Literal(p.NodeID) + "]/transient_attributes"
 	}
 	tags, _ := document.SectionPath(section)
 	path := "/cib/" + strings.Join(tags, "/") + owner + "/" + p.setTag() + predicate("id", p.Set) +
@@ -137,15 +138,7 @@ func predicate(name, value string) string {
 	if value == "" {
 		return ""
 	}
-	return "[@" + name + "=" + literal(value) + "]"
-}
-
-// literal quotes a string for XPath, which has no escape sequences.
-func literal(s string) string {
-	if !strings.Contains(s, "'") {
-		return "'" + s + "'"
-	}
-	return "concat('" + strings.ReplaceAll(s, "'", `',"'",'`) + "')"
+	return "[@" + name + "=" + xpath.Literal(value) + "]"
 }
 
 // setID returns the ID for a newly created set.

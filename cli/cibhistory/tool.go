@@ -146,6 +146,11 @@ func (c *invocation) show(ctx context.Context, store cib.Store, version cib.Vers
 }
 
 func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Version) error {
+	if !c.dry {
+		if err := cibsource.Sync(ctx, store, "quorate"); err != nil {
+			return cibsource.Failed("quorate cib", err)
+		}
+	}
 	for try := 1; ; try++ {
 		now, err := cibsource.Read(ctx, store)
 		if err != nil {

@@ -5,6 +5,9 @@ package cibtool
 
 import (
 	"context"
+	"strings"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -18,6 +21,11 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	diff, err := document.Parse(data)
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
+	}
+	if !onlyChangesNodeStates(diff) { // status changes must work while a disk is full
+		if err := cibsource.Sync(ctx, store, "cibadmin"); err != nil {
+			return nil, err
+		}
 	}
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
@@ -34,4 +42,14 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 		return nil, nil
 	}
 	return document.Compact(own), nil
+}
+
+// onlyChangesNodeStates reports whether a patchset is confined to the states of nodes.
+func onlyChangesNodeStates(diff *etree.Element) bool {
+	for change := range document.Children(diff, "change") {
+		if !strings.HasPrefix(document.Get(change, "path"), "/cib/status/node_state") {
+			return false
+		}
+	}
+	return true
 }

@@ -26,12 +26,14 @@ func assistLevel() *level {
 			name:  "weak-bond",
 			usage: "RESOURCE RESOURCE…",
 			short: "keep resources on the same node without making one depend on another",
+			edits: true,
 			run:   weakBond,
 		},
 		{
 			name:  "template",
 			usage: "PRIMITIVE…",
 			short: "create a template from the settings that primitives share",
+			edits: true,
 			run:   commonTemplate,
 		},
 	})}

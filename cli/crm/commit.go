@@ -97,7 +97,7 @@ func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
 // objects.
 func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMode) ([]string, error) {
 	for range commitTries {
-		now, err := sh.loadCIB(ctx)
+		now, err := sh.loadLatestCIB(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -234,7 +234,7 @@ func (sh *shell) sendPatch(ctx context.Context, diff *etree.Element) error {
 // configure session.
 func (sh *shell) updateConfiguration(ctx context.Context, change func(*config.Config) error) error {
 	for range commitTries {
-		now, err := sh.loadCIB(ctx)
+		now, err := sh.loadLatestCIB(ctx)
 		if err != nil {
 			return err
 		}

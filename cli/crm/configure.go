@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -29,6 +30,8 @@ type session struct {
 	// awaitsConfirmation is true if the session's configuration includes a commit that awaits
 	// confirmation. The cluster may roll that commit back at any time.
 	awaitsConfirmation bool
+	// upToDate is true if the configuration had every acknowledged write when it was read.
+	upToDate bool
 }
 
 // configureLevel returns the configure level. It has one command for each kind of object, plus the
@@ -46,6 +49,7 @@ func configureLevel() *level {
 			aliases: k.Aliases,
 			usage:   k.Usage,
 			short:   k.Short,
+			edits:   true,
 			run:     defineHandler(k.Name),
 		})
 	}
@@ -65,35 +69,38 @@ func editCommands() []command {
 			name:  "monitor",
 			usage: grammar.MonitorUsage,
 			short: "add a monitor to a primitive",
+			edits: true,
 			run: changeHandler(func(c *config.Config, args []string) error {
 				return c.AddMonitor(append([]string{"monitor"}, args...))
 			}),
 		},
-		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: defineHandler("xml")},
+		{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", edits: true, run: defineHandler("xml")},
 		{
 			name:  "show",
 			usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
 			short: "show objects",
 			run:   show,
 		},
-		{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
-		{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", run: filter},
-		{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", run: load},
+		{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", edits: true, run: edit},
+		{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", edits: true, run: filter},
+		{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", edits: true, run: load},
 		{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
-		{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
-		{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", run: rename},
+		{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", edits: true, run: remove},
+		{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", edits: true, run: rename},
 		{
 			name:  "modgroup",
 			usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}",
 			short: "change the members of a group",
+			edits: true,
 			run:   modgroup,
 		},
-		{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
-		{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", run: erase},
+		{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", edits: true, run: set},
+		{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", edits: true, run: erase},
 		{
 			name:  "default-timeouts",
 			usage: "PRIMITIVE…",
 			short: "set operation timeouts to the values that the agent advises",
+			edits: true,
 			run:   defaultTimeouts,
 		},
 		{name: "get-property", usage: "[-t] PROPERTY…", short: "show the value of a cluster property", run: getProperty},
@@ -163,15 +170,47 @@ func reviewCommands() []command {
 // the CIB contains a rollback record. The session omits the record, so that the user cannot show,
 // save or delete it.
 func (sh *shell) beginConfigure(ctx context.Context) error {
-	root, err := sh.loadCIB(ctx)
+	root, upToDate, err := sh.loadSessionBase(ctx)
 	if err != nil {
 		return fmt.Errorf("configure: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx) // the session outlives the command that starts it
-	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string {
+	sh.session = &session{upToDate: upToDate, conf: config.New(trial.Without(root), func(typ string) string {
 		return sh.cachedAgents().provider(ctx, typ)
 	})}
 	_, sh.session.awaitsConfirmation = trial.Pending(root)
+	return nil
+}
+
+// sessionSyncTimeout limits how long the start of a session waits for the other nodes.
+const sessionSyncTimeout = 2 * time.Second
+
+// loadSessionBase reads the CIB for a new session. The configuration can be viewed without the other
+// nodes, so it falls back to this node's copy. A single command waits for them only if it edits.
+func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upToDate bool, err error) {
+	if !sh.oneShot {
+		brief, cancel := context.WithTimeout(ctx, sessionSyncTimeout)
+		defer cancel()
+		if root, err = sh.loadLatestCIB(brief); err == nil {
+			return root, true, nil
+		}
+	}
+	root, err = sh.loadCIB(ctx)
+	return root, false, err
+}
+
+// updateSession must be called before each edit. The session may have begun with an outdated copy of
+// the CIB, and an edit that does not change that copy would not be committed.
+func (sh *shell) updateSession(ctx context.Context) error {
+	if sh.session.upToDate {
+		return nil
+	}
+	now, err := sh.loadLatestCIB(ctx)
+	if err != nil {
+		return err
+	}
+	sh.rebaseSessionOn(now)
+	sh.session.upToDate = true
 	return nil
 }
 
@@ -187,9 +226,13 @@ func (sh *shell) rebaseSession(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	sh.rebaseSessionOn(now)
+	return nil
+}
+
+func (sh *shell) rebaseSessionOn(now *etree.Element) {
 	sh.session.conf = tryRebase(sh.session.conf, now)
 	_, sh.session.awaitsConfirmation = trial.Pending(now)
-	return nil
 }
 
 // tryRebase returns the uncommitted changes rebased onto a newer CIB. If there are conflicts, it

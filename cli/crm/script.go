@@ -97,14 +97,20 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 // addService adds objects to the configuration and commits them. Inside the configure level it
 // leaves them pending instead.
 func (sh *shell) addService(ctx context.Context, text string, overwrite bool) error {
-	if sh.session != nil {
+	add := func() error {
+		if err := sh.updateSession(ctx); err != nil {
+			return err
+		}
 		return addObjects(sh.session.conf, text, overwrite)
+	}
+	if sh.session != nil {
+		return add()
 	}
 	depth := len(sh.levels)
 	if err := sh.enter(ctx, configureLevel()); err != nil {
 		return err
 	}
-	err := addObjects(sh.session.conf, text, overwrite)
+	err := add()
 	if err == nil {
 		err = sh.dispatch(ctx, []string{"commit"})
 	}

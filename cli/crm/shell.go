@@ -32,6 +32,7 @@ type command struct {
 	usage     string // the syntax of the arguments, in the notation of package synopsis
 	short     string // a one-line description for the help
 	checkArgs bool   // whether the arguments are validated against usage before run is called
+	edits     bool   // whether the command changes the configuration of a configure session
 	run       handler
 	// level is set if the command enters a sublevel, such as configure. It creates that sublevel.
 	// Such a command has no run function.
@@ -139,6 +140,11 @@ func (sh *shell) dispatch(ctx context.Context, list []string) error {
 func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err error) {
 	if c.checkArgs {
 		if args, err = sh.checkArguments(c, args); err != nil {
+			return err
+		}
+	}
+	if c.edits {
+		if err := sh.updateSession(ctx); err != nil {
 			return err
 		}
 	}
@@ -296,6 +302,21 @@ func (sh *shell) runToolQuietly(ctx context.Context, name string, args ...string
 // loadCIB reads the CIB in use.
 func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, ioForTool(sh.io, "crm"))
+	if err != nil {
+		return nil, cibsource.Failed("cannot read the configuration", err)
+	}
+	return root, nil
+}
+
+// loadLatestCIB reads the CIB in use, with every acknowledged write. Changes must be computed from
+// this version, because one that seems unnecessary is not sent.
+func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
+	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
+	if err != nil {
+		return nil, cibsource.Failed("cannot read the configuration", err)
+	}
+	defer func() { _ = store.Close() }()
+	root, err := cibsource.ReadLatest(ctx, store, "crm")
 	if err != nil {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}

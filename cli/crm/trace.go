@@ -63,7 +63,7 @@ func (sh *shell) changeOperations(ctx context.Context, args []string, change fun
 	if name != "" && !slices.Contains(operationNames, name) {
 		return wordErrorf(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
 	}
-	now, err := sh.loadCIB(ctx)
+	now, err := sh.loadLatestCIB(ctx)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 }
 
 func confirmCommit(ctx context.Context, sh *shell, _ []string) error {
-	now, err := sh.loadCIB(ctx)
+	now, err := sh.loadLatestCIB(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 	if sh.session.conf.Changed() {
 		return errors.New("configure.undo: there are uncommitted changes; use 'refresh' to drop them")
 	}
-	now, err := sh.loadCIB(ctx)
+	now, err := sh.loadLatestCIB(ctx)
 	if err != nil {
 		return err
 	}

@@ -41,8 +41,8 @@ type verb struct {
 	// anyInstance is true if it does not matter which clone instance the command acts on. The user
 	// may then write "db" instead of "db:0", even for a globally unique clone.
 	anyInstance bool
-	// mayFindNothing is set if the command deletes what it finds, and succeeds if it finds nothing.
-	mayFindNothing bool
+	// edits is set if the command computes a change from the configuration that it reads.
+	edits bool
 }
 
 // An invocation is one run of crm_resource.
@@ -98,10 +98,10 @@ var verbs = map[string]verb{
 	"query-xml":             {run: (*invocation).queryXML, needRsc: true, anyInstance: true},
 	"query-xml-raw":         {run: (*invocation).queryXML, needRsc: true, anyInstance: true},
 	"get-parameter":         {run: (*invocation).getParameter, needRsc: true, anyInstance: true},
-	"set-parameter":         {run: (*invocation).setParameter, needRsc: true, anyInstance: true},
-	"delete-parameter":      {run: (*invocation).deleteParameter, needRsc: true, mayFindNothing: true, anyInstance: true},
+	"set-parameter":         {run: (*invocation).setParameter, needRsc: true, edits: true, anyInstance: true},
+	"delete-parameter":      {run: (*invocation).deleteParameter, needRsc: true, edits: true, anyInstance: true},
 	"get-property":          {run: (*invocation).getProperty, needRsc: true},
-	"set-property":          {run: (*invocation).setProperty, needRsc: true},
+	"set-property":          {run: (*invocation).setProperty, needRsc: true, edits: true},
 	"locate":                {run: (*invocation).locate, needRsc: true},
 	"constraints":           {run: (*invocation).showConstraints, needRsc: true},
 	"digests":               {run: (*invocation).showDigests, needRsc: true, agent: true},
@@ -110,10 +110,10 @@ var verbs = map[string]verb{
 	"explain":               {run: (*invocation).explain, needRsc: true},
 	"cleanup":               {run: (*invocation).cleanup},
 	"refresh":               {run: (*invocation).cleanup},
-	"move":                  {run: (*invocation).move, needRsc: true, rejectsInstance: true},
-	"ban":                   {run: (*invocation).ban, needRsc: true, rejectsInstance: true},
-	"clear":                 {run: (*invocation).clear, needRsc: true, mayFindNothing: true, rejectsInstance: true},
-	"delete":                {run: (*invocation).deleteResource, needRsc: true, rejectsInstance: true},
+	"move":                  {run: (*invocation).move, needRsc: true, edits: true, rejectsInstance: true},
+	"ban":                   {run: (*invocation).ban, needRsc: true, edits: true, rejectsInstance: true},
+	"clear":                 {run: (*invocation).clear, needRsc: true, edits: true, rejectsInstance: true},
+	"delete":                {run: (*invocation).deleteResource, needRsc: true, edits: true, rejectsInstance: true},
 	"fail":                  {run: (*invocation).injectFailure, needRsc: true},
 	"restart":               {run: (*invocation).restart, needRsc: true, rejectsInstance: true},
 	"wait":                  {run: (*invocation).wait},
@@ -328,7 +328,7 @@ func (k *invocation) find(id string) *status.Resource {
 
 // loadFor reads the CIB for a command.
 func (k *invocation) loadFor(v verb) error {
-	if v.mayFindNothing {
+	if v.edits {
 		if err := cibsource.Sync(k.ctx, k.store, "crm_resource"); err != nil {
 			return cibError(err)
 		}

@@ -5,8 +5,10 @@ package crmticket
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/value"
@@ -93,27 +96,55 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 		}
 		return exit.Errorf(exit.Unsafe, "Ticket modification not allowed without --force")
 	}
-	recorded := c.storedStates()
-	if len(recorded) == 0 {
-		if len(c.state.remove) > 0 {
+	if len(c.state.remove) > 0 {
+		return c.replaceTicket(ctx)
+	}
+	current := document.New("ticket_state", "id", c.ticket)
+	if recorded := c.storedStates(); len(recorded) > 0 {
+		current = recorded[0]
+	}
+	data := document.New("tickets")
+	data.AddChild(c.state.update(current, time.Now()))
+	return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpModify, Data: document.Compact(data), CanCreate: true})
+}
+
+// replaceTries limits how often a replacement is repeated because of concurrent changes.
+const replaceTries = 20
+
+// replaceTicket deletes attributes, which requires replacing the ticket's whole state. The
+// replacement applies only to the state that was read, so that it cannot undo a revocation.
+func (c *invocation) replaceTicket(ctx context.Context) error {
+	for range replaceTries {
+		recorded := c.storedStates()
+		if len(recorded) == 0 {
 			return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
 		}
-		recorded = []*etree.Element{document.New("ticket_state", "id", c.ticket)}
+		e := document.Clone(recorded[0])
+		for _, name := range c.state.remove {
+			document.Unset(e, name)
+		}
+		for _, a := range c.state.update(recorded[0], time.Now()).Attr {
+			document.Set(e, a.Key, a.Value)
+		}
+		err := c.write(ctx, "modify ticket", cib.Request{Op: cib.OpReplace, XPath: exactPath(recorded[0]), Data: document.Compact(e)})
+		if exit.Of(err) != exit.NoSuch {
+			return err
+		}
+		if c.root, err = cibsource.Read(ctx, c.store); err != nil {
+			return cibsource.Failed("Could not get local CIB", err)
+		}
 	}
-	update := c.state.update(recorded[0], time.Now())
-	if len(c.state.remove) == 0 {
-		data := document.New("tickets")
-		data.AddChild(update)
-		return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpModify, Data: document.Compact(data), CanCreate: true})
+	return exit.Errorf(exit.Old, "Could not modify ticket: its state keeps changing")
+}
+
+// exactPath returns an XPath expression that matches a ticket only while its attributes are unchanged.
+func exactPath(ticket *etree.Element) string {
+	var path strings.Builder
+	fmt.Fprintf(&path, "/cib/status/tickets/ticket_state[count(@*)=%d]", len(ticket.Attr))
+	for _, a := range ticket.Attr {
+		fmt.Fprintf(&path, "[@%s=%s]", a.FullKey(), xpath.Literal(a.Value))
 	}
-	e := document.Clone(recorded[0])
-	for _, name := range c.state.remove {
-		document.Unset(e, name)
-	}
-	for _, a := range update.Attr {
-		document.Set(e, a.Key, a.Value)
-	}
-	return c.write(ctx, "modify ticket", cib.Request{Op: cib.OpReplace, Data: document.Compact(e)})
+	return path.String()
 }
 
 // warnOfLoss explains the consequences of losing a ticket.
@@ -135,14 +166,14 @@ func (c *invocation) cleanup(ctx context.Context) error {
 		c.warnOfLoss()
 		return exit.Silent(exit.InsufficientPriv)
 	}
-	if len(c.storedStates()) == 0 {
-		return nil
-	}
+	// Send the deletion even if the local copy lacks the ticket, because that copy may be outdated.
 	data := document.Compact(document.New("ticket_state", "id", c.ticket))
 	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, Data: data}); err != nil {
 		return err
 	}
-	c.out.Printf("Cleaned up %s\n", c.ticket)
+	if len(c.storedStates()) > 0 {
+		c.out.Printf("Cleaned up %s\n", c.ticket)
+	}
 	return nil
 }
 

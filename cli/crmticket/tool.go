@@ -106,6 +106,11 @@ func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 		return cibsource.Failed("Could not connect to the CIB", err)
 	}
 	defer func() { _ = c.store.Close() }()
+	if c.verb == "cleanup" && !c.force { // the check for a grant needs the latest state
+		if err := cibsource.Sync(ctx, c.store, "crm_ticket"); err != nil {
+			return cibsource.Failed("Could not clean up ticket", err)
+		}
+	}
 	if c.root, err = c.document(ctx); err != nil {
 		return err
 	}

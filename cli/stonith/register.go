@@ -39,7 +39,7 @@ func editCIB(ctx context.Context, io *cli.IO, edit func(root *etree.Element) err
 		return cibsource.Failed("stonith_admin: Could not connect to the CIB", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.Read(ctx, store)
+	root, err := cibsource.ReadLatest(ctx, store, "stonith_admin")
 	if err != nil {
 		return cibsource.Failed("stonith_admin: Could not read the CIB", err)
 	}
