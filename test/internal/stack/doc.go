@@ -68,8 +68,13 @@
 // promote, demote, migrate_to, migrate_from, probe), or one of the events "queued", "fence", "join"
 // and "merge".
 //
-// A step selects a machine by name, or with "dc", "host:RESOURCE", "it" (the machine where the
-// moment happened) or "peer" (the other end of a migration or fencing).
+// A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
+// node other than the host), "it" (the machine where the moment happened) or "peer" (the other end
+// of a migration or fencing).
+//
+// Half of the generated scenarios concentrate on one part of the stack, such as fencing or the
+// executor. A third aim nearly all steps at one machine, and some end with a plain fault after
+// everything has healed, which exposes wrong state that earlier steps left behind.
 //
 // # Checkers
 //

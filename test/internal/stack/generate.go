@@ -14,23 +14,36 @@ import (
 type generator struct {
 	rng       *rand.Rand
 	nodes     int
+	theme     *theme // nil if the scenario draws from all verbs
 	features  []string
 	resources []Line
 	others    []string // the names of remote nodes and guests
 	scenario  Scenario
 	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
 	machine, resource, daemon string
+	// If focused is set, nearly all steps aim at that machine, and the resources prefer it.
+	focused bool
 }
 
 // Generate returns the scenario of a seed.
 func Generate(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 2))} //nolint:gosec // a seed must be repeatable
-	for range g.rng.IntN(4) + 1 {
+	g.drawTheme()
+	g.focused = g.percent(35)
+	count := g.rng.IntN(4) + 1
+	if g.theme != nil {
+		count = g.rng.IntN(2)
+	}
+	for range count {
 		g.features = append(g.features, oneOf(g, features...))
+	}
+	if g.percent(15) { // Priorities matter only together with other features, so they are drawn separately too.
+		g.features = append(g.features, "priority")
 	}
 	g.drawCluster()
 	g.drawResources()
 	g.drawSteps()
+	g.drawAftermath()
 	return g.scenario
 }
 
@@ -146,18 +159,30 @@ func (g *generator) addResource(name string, extra Line) {
 	case "vm":
 		actions = append(actions, "migrate_to", "migrate_to", "migrate_from")
 	}
-	if !l.has("prefer") && (kind == "" || kind == "vm") {
+	switch {
+	case l.has("prefer") || kind != "" && kind != "vm":
+	case g.focused && len(g.others) == 0:
+		l = l.withArg("prefer", g.machine)
+	default:
 		l = l.withArg("prefer", g.maybeOneOf(75, append(slices.Clone(g.others), g.machine, g.machine, g.node())...))
 	}
-	for _, action := range slices.Compact(actions) {
-		if g.has("slow") && g.percent(60) || g.percent(20) || l.has("copies") && g.percent(50) {
-			l = l.withArg(action, oneOf(g, "2s", "10s", "10s", "150s"))
-		}
-	}
-	l = l.withArg("priority", g.oneOfIfFeature("priority", "10", "INFINITY", "INFINITY")).
+	l = g.withDurations(l, slices.Compact(actions)).
+		withArg("priority", g.oneOfIfFeature("priority", "10", "INFINITY", "INFINITY")).
 		withArg("on-fail", g.oneOfIfFeature("on-fail", "", "fence", "fence", "standby", "block", "stop", "ignore")).
 		withArg("failure-timeout", g.oneOfIfFeature("failure-timeout", "", "15s", "60s")).
 		withArg("migration-threshold", g.oneOfIfFeature("failure-timeout", "", "1", "2")).
 		withArg("ticket", g.oneOfIfFeature("ticket", "", "stop", "stop", "fence"))
 	g.resources = append(g.resources, l)
+}
+
+// withDurations makes some actions of a resource slow, so that other steps can happen while they
+// run. Promotions, demotions and migrations are slow more often, as they are in real clusters.
+func (g *generator) withDurations(l Line, actions []string) Line {
+	for _, action := range actions {
+		heavy := l.has("copies") || action != "start" && action != "stop"
+		if g.has("slow") && g.percent(60) || g.percent(20) || heavy && g.percent(50) {
+			l = l.withArg(action, oneOf(g, "2s", "10s", "10s", "150s"))
+		}
+	}
+	return l
 }

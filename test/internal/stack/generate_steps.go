@@ -5,9 +5,9 @@ package stack
 
 import "slices"
 
-// A generated scenario consists of episodes of up to three steps. The first step sets up a
-// condition that is harmless by itself. The second gives the cluster work, and the third
-// interferes with that work. A verb that is listed twice is drawn twice as often.
+// A generated scenario consists of episodes with up to three parts. The first sets up a
+// condition that is harmless by itself. The second gives the cluster work, and the steps of the
+// third interfere with that work. A verb that is listed twice is drawn twice as often.
 var (
 	conditions = []string{
 		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
@@ -46,6 +46,17 @@ func (g *generator) pickVerbs(verbs []string) []string {
 }
 
 func (g *generator) drawSteps() {
+	if g.has("ticket") {
+		g.scenario = append(g.scenario, Line{Verb: "ticket"})
+	}
+	g.resource = g.resources[0].text("name", "")
+	if g.percent(30) {
+		g.resource = oneOf(g, g.resources...).text("name", "")
+	}
+	if g.theme != nil {
+		g.drawThemedSteps()
+		return
+	}
 	first, second, third := g.pickVerbs(conditions), g.pickVerbs(outages), g.pickVerbs(interferences)
 	switch busy := g.has("vm") || g.has("promotable") || g.has("many") || g.has("slow"); {
 	case g.percent(25) || busy && g.percent(50):
@@ -54,12 +65,7 @@ func (g *generator) drawSteps() {
 		second = append(second, oneOf(g, changes...))
 	}
 	if g.has("ticket") {
-		g.scenario = append(g.scenario, Line{Verb: "ticket"})
 		third = append(third, "ticket")
-	}
-	g.resource = g.resources[0].text("name", "")
-	if g.percent(30) {
-		g.resource = oneOf(g, g.resources...).text("name", "")
 	}
 	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd",
 		"cibd", "cibd", "messagingd", "pengined", "transitiond")
@@ -73,7 +79,11 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	l := g.drawStep(work, false)
 	if condition != "" {
 		g.scenario = append(g.scenario, g.drawStep(condition, false))
-		l = l.withArg("after", g.maybeOneOf(35, "0s", "20ms", "300ms", "2s"))
+		soon := 35
+		if slices.Contains([]string{"kill", "hang", "crash-loop"}, condition) {
+			soon = 70 // These conditions are usually over by the time the cluster is at rest.
+		}
+		l = l.withArg("after", g.maybeOneOf(soon, "0s", "20ms", "300ms", "2s"))
 	}
 	g.scenario = append(g.scenario, l)
 	switch opening := &g.scenario[begin]; {
@@ -82,16 +92,25 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	case g.percent(8):
 		*opening = opening.withArg("after", oneOf(g, "0s", "300ms", "2s", "10s"))
 	}
-	for i := range oneOf(g, 0, 1, 1, 1, 2) {
-		on := ""
-		if i == 0 && g.percent(70) {
-			on = g.pickMoment(work)
-		}
-		l := g.drawStep(oneOf(g, interferences...), on != "" || i > 0).withArg("on", on)
-		if on != "" {
-			l = l.withArg("after", g.maybeOneOf(75, "2ms", "20ms", "1s", "1s", "1s"))
-		} else {
+	g.drawInterferences(work, interferences)
+}
+
+// drawInterferences draws the steps that disturb some work. The first usually waits for a moment
+// of that work, and the others then follow quickly, while the work is still going on.
+func (g *generator) drawInterferences(work string, verbs []string) {
+	on := ""
+	if g.percent(70) {
+		on = g.pickMoment(work)
+	}
+	for i := range oneOf(g, 0, 0, 1, 1, 1, 2, 2) {
+		l := g.drawStep(oneOf(g, verbs...), on != "")
+		switch {
+		case on == "":
 			l = l.withArg("after", g.maybeOneOf(60, "0s", "20ms", "300ms", "2s", "2s", "10s"))
+		case i == 0:
+			l = l.withArg("on", on).withArg("after", g.maybeOneOf(75, "2ms", "20ms", "1s", "1s", "1s"))
+		default:
+			l = l.withArg("after", oneOf(g, "20ms", "300ms", "1s", "2s", "10s"))
 		}
 		g.scenario = append(g.scenario, l)
 	}
@@ -131,6 +150,8 @@ func (g *generator) pickTarget(atMoment bool) string {
 		return oneOf(g, "it", "peer", "dc")
 	case len(g.others) > 0 && g.percent(35):
 		return oneOf(g, g.others...)
+	case g.focused && g.percent(85):
+		return g.machine
 	}
 	return oneOf(g, g.machine, g.machine, g.node(), "dc", "host:"+g.resource, "host:"+g.resource)
 }
@@ -157,6 +178,9 @@ func (g *generator) anyResource() string {
 func (g *generator) anyDaemon() string {
 	if g.percent(75) {
 		return g.daemon
+	}
+	if g.theme != nil {
+		return g.word(g.theme.daemons)
 	}
 	return oneOf(g, daemonNames...)
 }
@@ -190,7 +214,7 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 		return l.withArg("release", g.oneOfIfFeature("watchdog", "", "", "first"))
 	case "cold-start":
 		return l.withArg("first", oneOf(g, g.machine, g.node())).withArg("gap", g.maybeOneOf(80, "1s", "5s", "30s")).
-			withArg("orderly", g.maybeOneOf(50, "yes")).withArg("empty", g.maybeOneOf(15, "1", "2"))
+			withArg("orderly", g.maybeOneOf(50, "yes")).withArg("empty", g.maybeOneOf(25, "1", "2"))
 	case "partition":
 		return l.withArg("node", g.pickTargets(atMoment)).withArg("one-way", g.maybeOneOf(40, "yes")).withArg("for", g.pickDuration())
 	case "step-clock":
@@ -238,7 +262,7 @@ func (g *generator) drawCommand(l Line, atMoment bool) Line {
 	case "standby":
 		return l.withArg("node", g.pickTarget(atMoment)).withArg("for", g.maybeOneOf(60, g.pickDuration()))
 	case "move":
-		return l.withArg("resource", resource).withArg("to", oneOf(g, g.node(), g.node(), g.pickTarget(atMoment)))
+		return l.withArg("resource", resource).withArg("to", oneOf(g, g.node(), "spare:"+g.resource, g.pickTarget(atMoment)))
 	case "ban":
 		return l.withArg("resource", resource).withArg("node", g.maybeOneOf(30, g.pickTarget(atMoment))).
 			withArg("for", g.maybeOneOf(30, g.pickDuration()))

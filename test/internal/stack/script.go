@@ -110,6 +110,8 @@ func (w *world) pick(selector string) *machine {
 		m = w.script.moment.peer
 	case "host":
 		m = w.hostOf(name)
+	case "spare":
+		m = w.spareFor(name)
 	default:
 		m = w.machine(selector)
 	}
@@ -175,6 +177,17 @@ func (w *world) hostOf(name string) *machine {
 	}
 	m, _ := w.instanceOf(w.cfg.resource(name))
 	return m
+}
+
+// spareFor returns the next healthy cluster node after the one that runs a resource, or nil.
+func (w *world) spareFor(name string) *machine {
+	host := slices.Index(w.nodes, w.hostOf(name))
+	for i := 1; i < len(w.nodes); i++ {
+		if m := w.nodes[(host+i)%len(w.nodes)]; m.isHealthy() {
+			return m
+		}
+	}
+	return nil
 }
 
 func (w *world) instanceOf(r *resource) (host *machine, found *service) {

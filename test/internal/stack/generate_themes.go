@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "strings"
+
+// A theme is the vocabulary from which a scenario is drawn. Steps that are drawn from all verbs
+// rarely meet in the same code, so many scenarios concentrate on one part of the stack. A theme
+// says only which words may occur. Their order, targets and timing are always random.
+//
+// Each field is a list of words, and a word that is listed twice is drawn twice as often.
+type theme struct {
+	features string // the scenario has one of these in addition to its random features
+	daemons  string // the daemons to kill, hang or crash
+	// These three fields hold the verbs for the parts of an episode.
+	conditions, work, interferences string
+}
+
+// themes lists the parts of the stack on which a scenario can concentrate.
+var themes = []theme{
+	{ // fence devices and the record of fencings
+		features:      "plain timing promotable promotable",
+		daemons:       "crmd crmd crmd messagingd cibd",
+		conditions:    "break-device break-device clear-history maintenance",
+		work:          "fence fence power-off partition shutdown",
+		interferences: "kill kill fence partition shutdown power-off",
+	},
+	{ // watchdogs
+		features:      "watchdog",
+		daemons:       "crmd crmd messagingd cibd lrmd",
+		conditions:    "shutdown power-off maintenance kill hang",
+		work:          "partition partition freeze shutdown power-off fence",
+		interferences: "kill hang freeze partition shutdown",
+	},
+	{ // the executor, its queue and its journal
+		features:      "slow slow many",
+		daemons:       "lrmd lrmd lrmd crmd",
+		conditions:    "fill-disk kill crash-loop refresh fail-action",
+		work:          "move ban standby crash-service set",
+		interferences: "kill kill kill hang refresh standby ban",
+	},
+	{ // the replication and storage of the CIB
+		features:      "plain no-fencing",
+		daemons:       "cibd cibd messagingd",
+		conditions:    "write write write fill-disk step-clock",
+		work:          "shutdown shutdown partition partition power-off cold-start cold-start",
+		interferences: "write write write kill kill cold-start shutdown",
+	},
+	{ // plans that change while their actions run
+		features:      "vm vm promotable",
+		daemons:       "crmd crmd crmd transitiond pengined",
+		conditions:    "refresh move fail-action",
+		work:          "move move ban standby",
+		interferences: "move move ban standby kill kill shutdown refresh",
+	},
+	{ // the detection of failed services and daemons
+		features:      "plain failure-timeout on-fail",
+		daemons:       "crmd crmd crmd lrmd cibd pengined transitiond",
+		conditions:    "step-clock crash-loop crash-loop kill cleanup fail-action",
+		work:          "crash-service crash-service crash-service set disable",
+		interferences: "kill crash-loop cleanup step-clock crash-service",
+	},
+	{ // remote nodes and guests
+		features:      "remote remote guest",
+		daemons:       "crmd crmd lrmd cibd",
+		conditions:    "refresh break-device maintenance kill fail-action",
+		work:          "power-off power-off partition shutdown shutdown move standby",
+		interferences: "kill power-off partition shutdown refresh move",
+	},
+}
+
+// drawTheme gives half of all scenarios a theme. The others draw from all verbs.
+func (g *generator) drawTheme() {
+	if g.percent(50) {
+		return
+	}
+	g.theme = &themes[g.rng.IntN(len(themes))]
+	g.features = append(g.features, g.word(g.theme.features))
+}
+
+func (g *generator) word(list string) string { return oneOf(g, strings.Fields(list)...) }
+
+// drawThemedSteps draws episodes from the verbs of the theme. They mostly follow each other after
+// the cluster has healed, so that each one meets the state that the earlier ones left behind.
+func (g *generator) drawThemedSteps() {
+	t := g.theme
+	g.daemon = g.word(t.daemons)
+	for episode := range oneOf(g, 2, 2, 3, 3) {
+		condition := g.maybeOneOf(70, strings.Fields(t.conditions)...)
+		g.drawEpisode(condition, g.word(t.work), strings.Fields(t.interferences), episode > 0 && g.percent(60))
+	}
+}
+
+// drawAftermath ends some scenarios with one plain fault after everything has healed. Earlier steps
+// may have left wrong state behind that does no harm until the cluster relies on it.
+func (g *generator) drawAftermath() {
+	if g.percent(60) {
+		return
+	}
+	l := g.drawStep(oneOf(g, "kill", "kill", "kill", "crash-service", "power-off", "freeze"), false)
+	g.scenario = append(g.scenario, l.withArg("healed", "yes"))
+}
