@@ -88,6 +88,9 @@ type Result struct {
 	Started, Ended time.Time
 	// Stuck is set if the agent's process could not be killed and is still running.
 	Stuck bool
+	// Survivors lists the process groups that were still alive if Stuck is set. They may
+	// include groups that the agent's commands have created. Their start times are unknown.
+	Survivors []Process
 }
 
 // Failed returns the Result of an action that failed outside the agent, for example because the

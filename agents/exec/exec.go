@@ -64,7 +64,9 @@ type Outcome struct {
 	TimedOut, Cancelled bool
 	// Stuck is set if the process or one of its children survived SIGKILL for longer than
 	// [UnkillableAfter].
-	Stuck          bool
+	Stuck bool
+	// Survivors lists the process groups that were still alive if Stuck is set.
+	Survivors      []agents.Process
 	Stdout, Stderr []byte
 	Started, Ended time.Time
 }
@@ -156,12 +158,20 @@ func (w *waiter) kill() {
 	}
 }
 
-// groupSurvives reports whether a member of a killed process group is still alive.
-func (w *waiter) groupSurvives() bool {
+// survivors returns the killed process groups that still have a living member.
+func (w *waiter) survivors() []agents.Process {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.ContainsFunc(w.killed, func(group int) bool { return GroupSurvives(agents.Process{PID: group}) })
+	var alive []agents.Process
+	for _, group := range w.killed {
+		if p := (agents.Process{PID: group}); !slices.Contains(alive, p) && GroupSurvives(p) {
+			alive = append(alive, p)
+		}
+	}
+	return alive
 }
+
+func (w *waiter) groupSurvives() bool { return len(w.survivors()) > 0 }
 
 // hasExited asks the kernel whether the process has exited. The exited channel can lag behind,
 // especially after this program was paused.
@@ -200,7 +210,9 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 		}
 	}
 	w.kill()
-	out.Stuck = w.survivesKill(ck)
+	if out.Stuck = w.survivesKill(ck); out.Stuck {
+		out.Survivors = w.survivors()
+	}
 }
 
 // survivesKill waits for the killed process groups to exit. It reports whether a member is still

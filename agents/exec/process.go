@@ -20,14 +20,14 @@ import (
 
 // StartTime returns the start time of a process in clock ticks since boot. Together with
 // the PID, it identifies the process uniquely. It returns 0 if the process does not exist
-// or is a zombie.
+// or has exited.
 func StartTime(pid int) uint64 {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return 0
 	}
 	st, ok := parseStat(b)
-	if !ok || st.state == 'Z' || st.state == 'X' {
+	if !ok || !st.alive() {
 		return 0
 	}
 	return st.start
@@ -36,8 +36,13 @@ func StartTime(pid int) uint64 {
 type stat struct {
 	state            byte
 	ppid, pgrp, sess int
+	threads          int
 	start            uint64
 }
+
+// alive reports whether any thread of the process still exists. The state describes only the main
+// thread, which becomes a zombie at once if another thread cannot be killed.
+func (s stat) alive() bool { return s.state != 'Z' && s.state != 'X' || s.threads > 1 }
 
 // parseStat parses /proc/PID/stat. The second field is the program name in parentheses
 // and can contain any character, so fields are counted from the last closing parenthesis.
@@ -52,11 +57,12 @@ func parseStat(b []byte) (stat, bool) {
 	}
 	var s stat
 	s.state = f[0][0]
-	var errs [4]error
+	var errs [5]error
 	s.ppid, errs[0] = strconv.Atoi(string(f[1]))
 	s.pgrp, errs[1] = strconv.Atoi(string(f[2]))
 	s.sess, errs[2] = strconv.Atoi(string(f[3]))
 	s.start, errs[3] = strconv.ParseUint(string(f[19]), 10, 64)
+	s.threads, errs[4] = strconv.Atoi(string(f[17]))
 	for _, err := range errs {
 		if err != nil {
 			return stat{}, false
@@ -68,7 +74,7 @@ func parseStat(b []byte) (stat, bool) {
 // killWait limits how long KillLeftOver waits for a killed process to exit.
 const killWait = 2 * time.Second
 
-// KillLeftOver kills a process group that was left behind by an earlier run of this
+// KillLeftOver kills a session that was left behind by an earlier run of this
 // program. It does nothing if the leader's PID now belongs to a different process. It
 // waits briefly for the leader to exit, and reports whether anything was killed.
 func KillLeftOver(p agents.Process) bool {
@@ -83,7 +89,7 @@ func KillLeftOver(p agents.Process) bool {
 	killedBefore := isKillPending(strconv.Itoa(p.PID))
 	// Check the start time only after opening the pidfd, so that a match proves that the
 	// pidfd refers to the right process.
-	if StartTime(p.PID) != p.Start || syscall.Kill(-p.PID, syscall.SIGKILL) != nil {
+	if StartTime(p.PID) != p.Start || !killSession(p.PID) {
 		return false
 	}
 	if killedBefore {
@@ -97,8 +103,8 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// KillOrphans kills the members of a process group whose leader p has exited. The kernel may have
-// reused the group's ID since then, so the environment of a member must contain the marker (a
+// KillOrphans kills the members of a session whose leader p has exited. The kernel may have
+// reused the session's ID since then, so the environment of a member must contain the marker (a
 // KEY=value entry). KillOrphans waits briefly for the members to exit, and reports whether anything
 // was killed.
 func KillOrphans(p agents.Process, mark string) bool {
@@ -106,7 +112,7 @@ func KillOrphans(p agents.Process, mark string) bool {
 		return false
 	}
 	marked := hasMember(p, func(pid string) bool { return slices.Contains(readNULSeparated("/proc/"+pid+"/environ"), mark) })
-	if !marked || syscall.Kill(-p.PID, syscall.SIGKILL) != nil {
+	if !marked || !killSession(p.PID) {
 		return false
 	}
 	for left := killWait; left > 0 && GroupSurvives(p); left -= groupPollMillis * time.Millisecond {
@@ -186,21 +192,22 @@ func awaitExit(pid int) {
 	}
 }
 
-// GroupSurvives reports whether a member of p's process group is still alive after
-// SIGKILL, which usually means that the member is blocked on a device.
+// GroupSurvives reports whether a member of the process group or session that p leads is still
+// alive after SIGKILL, which usually means that the member is blocked on a device.
 func GroupSurvives(p agents.Process) bool { return hasMember(p, isKillPending) }
 
-// hasMember reports whether p's process group has a living member that satisfies match.
+// hasMember reports whether the process group or session that p leads has a living member that
+// satisfies match.
 func hasMember(p agents.Process, match func(pid string) bool) bool {
-	if p.PID <= 1 || errors.Is(syscall.Kill(-p.PID, 0), syscall.ESRCH) {
+	if p.PID <= 1 {
 		return false
 	}
-	names, _ := os.ReadDir("/proc")
-	return slices.ContainsFunc(names, func(n os.DirEntry) bool {
-		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
-		st, ok := parseStat(b)
-		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && match(n.Name())
-	})
+	for pid, st := range readProcesses() {
+		if (st.pgrp == p.PID || st.sess == p.PID) && st.alive() && match(strconv.Itoa(pid)) {
+			return true
+		}
+	}
+	return false
 }
 
 func isKillPending(pid string) bool {

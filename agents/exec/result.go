@@ -21,7 +21,7 @@ import (
 func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	r := agents.Result{
 		Exit: agents.GenericError, Status: agents.StatusError,
-		Stdout: o.Stdout, Stderr: o.Stderr, Started: o.Started, Ended: o.Ended, Stuck: o.Stuck,
+		Stdout: o.Stdout, Stderr: o.Stderr, Started: o.Started, Ended: o.Ended, Stuck: o.Stuck, Survivors: o.Survivors,
 	}
 	switch {
 	case o.Err != nil:

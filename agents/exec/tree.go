@@ -4,6 +4,7 @@
 package exec
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -14,9 +15,20 @@ import (
 // have created. For example, timeout(1) creates a process group, and "su -c" creates a session. It
 // returns the groups that it killed. The caller must know that the PID has not been reused.
 func killTree(leader int) []int {
-	var killed []int
 	// The search comes first, because a process loses its link to the leader when its parent dies.
-	for _, group := range groupsOf(leader, readProcesses()) {
+	return killGroups(groupsOf(leader, readProcesses()))
+}
+
+// killSession kills every process group of a session, and reports whether there was any.
+func killSession(leader int) bool {
+	processes := readProcesses()
+	maps.DeleteFunc(processes, func(_ int, p stat) bool { return p.sess != leader })
+	return len(killGroups(groupsOf(leader, processes))) > 0
+}
+
+// killGroups kills process groups and returns those that existed.
+func killGroups(groups []int) (killed []int) {
+	for _, group := range groups {
 		if syscall.Kill(-group, syscall.SIGKILL) == nil {
 			killed = append(killed, group)
 		}

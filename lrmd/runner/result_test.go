@@ -16,7 +16,7 @@ import (
 // TestClientsReceiveCompleteAgentResult fails if a field of the agent's result does not reach the
 // clients that watch the executor.
 func TestClientsReceiveCompleteAgentResult(t *testing.T) {
-	kept := map[string]bool{"Stuck": true} // used only inside the executor
+	kept := map[string]bool{"Stuck": true, "Survivors": true} // used only inside the executor
 	none := resultOf(agents.Result{})
 	var r agents.Result
 	for field, value := range reflect.ValueOf(&r).Elem().Fields() {

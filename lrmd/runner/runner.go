@@ -322,6 +322,12 @@ func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Durat
 	delete(e.procs, s.Run)
 	if r.Stuck {
 		e.stuck = append(e.stuck, agentProcess{process: a.process, changes: changedBy(s.Op)})
+		for _, p := range r.Survivors {
+			if p.PID != a.process.PID {
+				e.block(p, changedBy(s.Op))
+				e.afterJournalWrite(e.journal.StartedFor(journal.Origin{Changes: changedBy(s.Op)}, p))
+			}
+		}
 	} else if started {
 		e.afterJournalWrite(e.journal.Ended(s.Run))
 	}

@@ -33,6 +33,11 @@ func changedBy(op lrmd.Op) []string {
 // resources that the agent may still change.
 func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
 	e.cfg.Log.Error("an agent of the previous executor cannot be killed", "pid", p.PID, "blocks", resources)
+	e.block(p, resources)
+}
+
+// block keeps the operations of some resources from running until a process group has exited.
+func (e *Executor) block(p agents.Process, resources []string) {
 	e.stuck = append(e.stuck, agentProcess{process: p, changes: resources})
 	for _, name := range resources {
 		e.core.Block(e.cfg.Clock.Now(), name)
