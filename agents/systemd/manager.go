@@ -6,6 +6,8 @@ package systemd
 import (
 	"context"
 	"fmt"
+	"math"
+	"path/filepath"
 	"time"
 )
 
@@ -18,6 +20,7 @@ type unit struct {
 	dropIns     []string
 	stale       bool // the unit's files have changed since systemd loaded them
 	hasJob      bool // a job is queued or running
+	abandoned   bool // the unit has failed, and processes that systemd should have ended still run
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -84,7 +87,25 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
+	if typ := typesWithProcesses[filepath.Ext(name)]; typ != "" && u.active == "failed" {
+		if p, err = conn.GetUnitTypePropertiesContext(ctx, name, typ); err != nil {
+			return unit{}, fmt.Errorf("systemd: cannot read the properties of %s: %w", name, conn.wrapIfReplyLost(err))
+		}
+		u.abandoned = hasUnwantedProcesses(p)
+	}
 	return u, nil
+}
+
+// typesWithProcesses maps the suffixes of the units that run processes to their D-Bus interfaces.
+var typesWithProcesses = map[string]string{".service": "Service", ".socket": "Socket", ".mount": "Mount", ".swap": "Swap"}
+
+// hasUnwantedProcesses reports whether a unit has processes that its kill mode does not allow to
+// outlive the unit. systemd gives up on processes that survive SIGKILL or that SendSIGKILL=no spares.
+func hasUnwantedProcesses(properties map[string]any) bool {
+	const unknown = math.MaxUint64 // the unit has no control group, or no task accounting
+	tasks, _ := properties["TasksCurrent"].(uint64)
+	mode := properties["KillMode"]
+	return tasks > 0 && tasks != unknown && (mode == "control-group" || mode == "mixed")
 }
 
 // jobPollInterval is how often to check whether a job has finished, in case its completion

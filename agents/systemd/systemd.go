@@ -22,6 +22,8 @@ import (
 // ErrNotFound means that the unit does not exist.
 var ErrNotFound = errors.New("systemd: no such unit")
 
+var errAbandoned = errors.New("the unit has failed, but its processes are still running")
+
 const (
 	// queryTimeout limits a request that has no timeout of its own.
 	queryTimeout = 10 * time.Second
@@ -133,15 +135,22 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	case !isExecError(r):
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		r.Exit, r.Status = agents.GenericError, agents.StatusTimeout
-		lost := strings.Contains(r.Reason, errReplyLost.Error())
-		r.Reason = "Systemd unit " + name + " did not complete " + req.Action + " within " + agents.Readable(timeout)
-		if lost {
-			r.Reason += ": " + errReplyLost.Error()
-		}
+		r.Reason = "Systemd unit " + name + " did not complete " + req.Action + " within " + agents.Readable(timeout) +
+			causeOfTimeout(r.Reason)
 	case ctx.Err() != nil:
 		r.Exit, r.Status = agents.GenericError, agents.StatusCancelled
 	}
 	return r
+}
+
+// causeOfTimeout returns the part of an exit reason that explains a timeout, with a leading colon.
+func causeOfTimeout(reason string) string {
+	for _, cause := range []error{errReplyLost, errAbandoned} {
+		if strings.Contains(reason, cause.Error()) {
+			return ": " + cause.Error()
+		}
+	}
+	return ""
 }
 
 func isExecError(r agents.Result) bool { return r.Status == agents.StatusError }
@@ -247,7 +256,7 @@ func isActive(u unit) bool {
 // isStopped reports whether a unit is not running and will not start. A unit stays inactive
 // while its start job waits for other units, and that job outlives the client that queued it.
 func isStopped(u unit) bool {
-	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob
+	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned
 }
 
 // waitUntilSettled waits until a unit is either active or stopped, and returns its state.
@@ -257,9 +266,13 @@ func (c *Class) waitUntilSettled(ctx context.Context, name string) (unit, error)
 		if err != nil || isActive(u) || isStopped(u) {
 			return u, err
 		}
-		if !c.pause(ctx, wait) {
-			return u, ctx.Err()
+		if c.pause(ctx, wait) {
+			continue
 		}
+		if u.abandoned {
+			return u, errAbandoned
+		}
+		return u, ctx.Err()
 	}
 }
 
