@@ -4,14 +4,13 @@
 package secret
 
 import (
-	"crypto/md5" //nolint:gosec // cibsecret's checksum detects truncation, not tampering
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/agents"
@@ -82,16 +81,19 @@ func read(dir, resource, name string) (string, error) {
 		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
+	// [Folder.Set] may be replacing the secret. In this order of reading, one of the three checksums
+	// belongs to the value.
+	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {
 		return "", fmt.Errorf("%w: parameter %s of %s: %w", ErrMissing, name, resource, err)
 	}
-	sum, err := readFile(path + ".sign")
+	next, _ := readFile(nextSumFile(path))
+	after, err := readFile(path + ".sign")
 	if err != nil {
 		return "", fmt.Errorf("%w: parameter %s of %s: %w", ErrMissing, name, resource, err)
 	}
-	want := md5.Sum([]byte(text)) //nolint:gosec // cibsecret's file format uses MD5
-	if !strings.EqualFold(sum, hex.EncodeToString(want[:])) {
+	if !slices.Contains([]string{strings.ToLower(before), next, strings.ToLower(after)}, sumOf(text)) {
 		return "", fmt.Errorf("%w: parameter %s of %s does not match the checksum in %s.sign", ErrMissing, name, resource, path)
 	}
 	return text, nil

@@ -53,12 +53,23 @@ func (d Folder) Set(k Key, value string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	// If an agent is started after the value is written but before the checksum is, its
-	// action fails with a checksum error.
-	return errors.Join(
-		atomicfile.WriteFile(file, []byte(value+"\n"), 0o600),
-		atomicfile.WriteFile(file+".sign", []byte(sumOf(value)+"\n"), 0o600),
-	)
+	// An agent may start at any time, so a checksum of the stored value must always exist.
+	sum := []byte(sumOf(value) + "\n")
+	for _, f := range []struct {
+		path string
+		data []byte
+	}{{nextSumFile(file), sum}, {file, []byte(value + "\n")}, {file + ".sign", sum}} {
+		if err := atomicfile.WriteFile(f.path, f.data, 0o600); err != nil {
+			return err
+		}
+	}
+	return os.Remove(nextSumFile(file))
+}
+
+// nextSumFile returns the file that holds the checksum of a secret's new value while the secret is
+// being replaced.
+func nextSumFile(file string) string {
+	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".next.sign")
 }
 
 // Get returns a secret. If the checksum is missing or wrong, it returns both the value
@@ -88,7 +99,7 @@ func (d Folder) Remove(k Key) error {
 	if err != nil {
 		return err
 	}
-	for _, f := range []string{file, file + ".sign"} {
+	for _, f := range []string{file, file + ".sign", nextSumFile(file)} {
 		if err := os.Remove(f); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("secret: %w", err)
 		}
