@@ -355,7 +355,16 @@ func (c *Core) lane(e *entry) *lane {
 
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
-	r.queue = append(r.queue, e)
+	at := len(r.queue)
+	// A one-shot operation goes ahead of repeated runs, which may be waiting for hung monitors of
+	// other resources.
+	for !e.recurs() && at > 0 && r.queue[at-1].reported {
+		at--
+	}
+	if at == 0 && len(r.queue) > 0 {
+		c.unready(r)
+	}
+	r.queue = slices.Insert(r.queue, at, e)
 	c.markQueued(now, e)
 }
 
