@@ -286,7 +286,7 @@ func isTransient(err error) bool {
 // when the watch fails.
 func (e *Engine) watchExecutor(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		watched, err := e.streamResults(ctx, 0, e.cfg.Exec)
+		watched, err := e.streamResults(ctx, 0, e.executor)
 		if watched {
 			attempt = 0
 		}
@@ -305,13 +305,16 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 
 // streamResults delivers an executor's snapshot and then its results to the state machine, until
 // the watch fails.
-func (e *Engine) streamResults(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
-	w, err := x.Watch(ctx)
+func (e *Engine) streamResults(ctx context.Context, on step.Machine, m *executorConn) (watched bool, err error) {
+	release := m.takeTurn()
+	w, err := m.Watch(ctx)
 	if err != nil {
+		release()
 		return false, err
 	}
 	defer w.Close()
 	e.post(step.LRMSnapshot{On: on, Snapshot: w.Snapshot()})
+	release()
 	for {
 		res, err := w.Next(ctx)
 		if err != nil {

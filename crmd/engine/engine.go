@@ -108,6 +108,7 @@ type Engine struct {
 	timeouts ringTimeouts
 	feeding  sync.Mutex // held while the watchdog is fed
 	execs    *keyedRunner
+	executor *executorConn                  // this node's executor
 	machines map[step.Machine]*executorConn // owned by the loop
 	group    groupHandle
 	run      runHandle
@@ -131,12 +132,13 @@ type timer struct {
 // New creates an engine. Call [Engine.Run] to start it.
 func New(cfg Config) *Engine {
 	ctx, cancel := context.WithCancelCause(context.Background())
+	executor := newExecutorConn(ctx, cfg.Exec, nil)
 	return &Engine{
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
 		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}), flushed: make(chan struct{}),
 		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyedRunner(),
-		machines: map[step.Machine]*executorConn{0: {Executor: cfg.Exec, ctx: ctx}},
-		timers:   map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
+		executor: executor, machines: map[step.Machine]*executorConn{0: executor},
+		timers: map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
 	}
 }
 

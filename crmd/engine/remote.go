@@ -31,11 +31,12 @@ type Remote interface {
 func (e *Engine) attach(x step.Attach) {
 	r, err := e.cfg.Remotes(x.Node, x.Params)
 	ctx, end := context.WithCancel(e.ctx)
-	e.machines[x.On] = &executorConn{Executor: r, ctx: ctx, end: end}
+	m := newExecutorConn(ctx, r, end)
+	e.machines[x.On] = m
 	e.wg.Go(func() {
 		if err == nil {
 			defer r.Close()
-			err = e.maintainSession(ctx, x.On, r)
+			err = e.maintainSession(ctx, x.On, r, m)
 		}
 		e.post(step.RemoteLost{On: x.On, Err: err, Taken: errors.Is(err, link.ErrTaken)})
 		<-ctx.Done() // Keep outstanding calls waiting. The core fails them itself when it detaches.
@@ -44,12 +45,12 @@ func (e *Engine) attach(x step.Attach) {
 
 // maintainSession maintains a session with a remote node, and reconnects until a permanent error
 // occurs.
-func (e *Engine) maintainSession(ctx context.Context, on step.Machine, r Remote) error {
+func (e *Engine) maintainSession(ctx context.Context, on step.Machine, r Remote, m *executorConn) error {
 	for {
 		watched := false
 		silent, err := r.Session(ctx, func() { e.post(step.RemoteLeaves{On: on}) }, func(ctx context.Context) {
 			for !watched && ctx.Err() == nil {
-				if watched, _ = e.streamResults(ctx, on, r); !watched {
+				if watched, _ = e.streamResults(ctx, on, m); !watched {
 					e.sleepBackoff(ctx, 0)
 				}
 			}

@@ -26,6 +26,19 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
+	// The turn channel is a lock. It is held while a snapshot is fetched and posted, so that the core
+	// never learns of an accepted operation before it gets a snapshot that is older than the operation.
+	turn chan struct{}
+}
+
+func newExecutorConn(ctx context.Context, x lrmd.Executor, end context.CancelFunc) *executorConn {
+	return &executorConn{Executor: x, ctx: ctx, end: end, turn: make(chan struct{}, 1)}
+}
+
+// takeTurn locks m.turn, and returns the function that unlocks it.
+func (m *executorConn) takeTurn() (release func()) {
+	m.turn <- struct{}{}
+	return func() { <-m.turn }
 }
 
 // enqueueJob queues a job behind the earlier jobs for the same resource and machine.
@@ -41,6 +54,7 @@ func (e *Engine) execute(m *executorConn, x step.Execute) {
 		call, err = m.Execute(m.ctx, x.Op)
 		return err
 	})
+	defer m.takeTurn()()
 	e.post(step.Accepted{Token: x.Token, CallID: call, Err: err})
 }
 

@@ -117,12 +117,15 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 			return
 		}
 		l.history.Forget(rsc)
-		delete(l.lastRequested, rsc)
+		running := l.runningOps(rsc)
+		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
+			delete(l.lastRequested, rsc)
+		}
 		delete(l.lastResults, rsc)
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
 		// An agent that is already running continues. Its pending record must never be
 		// missing from the CIB, or the DC could plan conflicting actions.
-		for _, op := range l.runningOps(rsc) {
+		for _, op := range running {
 			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
 			req.Op, req.Data = cib.OpReplace, document.Compact(l.history.Resource(rsc).Element())
@@ -189,6 +192,7 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 			delete(l.answers, run.Token)
 			delete(l.unfinishedOps, op.UserData)
 			delete(l.unacknowledged, op.UserData)
+			l.dropCanceled(op)
 			l.ack(op.UserData, "another operation has overtaken it", cib.Version{})
 		case err != nil:
 			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))

@@ -69,19 +69,33 @@ func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 			l.LRMResult(res)
 		}
 	}
+	known := keysIn(snap)
+	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
+		if op, open := l.accepted[key]; open && !known[key] && l.refusals[key] == nil {
+			l.dropVanished(op)
+		}
+	}
+}
+
+// dropVanished ends an accepted operation that left the executor without a trace while the
+// controller was not watching. It was canceled, or it ran and a refresh then erased its result. If
+// it may have changed its resource, that resource is probed again.
+func (l *machine) dropVanished(op lrmd.Op) {
+	if _, oneShot := l.unfinishedOps[op.UserData]; !oneShot {
+		l.LRMResult(lrmd.Result{Op: op, Status: lrmd.StatusCancelled})
+		return
+	}
+	delete(l.accepted, op.UserData)
+	delete(l.unfinishedOps, op.UserData)
+	key := l.withOriginalKey(lrmd.Result{Op: op}).Op.UserData
+	l.forgetResource(op.Resource, func(v cib.Version, _ error) { l.ack(key, "the executor no longer knows the operation", v) })
 }
 
 // onExecutorRestart replaces the history with the snapshot of the new executor. An unfinished
 // operation counts as lost if the new executor does not know it.
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	kept, lost := l.splitLostResults(snap)
-	known := map[string]bool{}
-	for _, op := range slices.Concat(snap.InFlight, snap.Recurring) {
-		known[op.UserData] = true
-	}
-	for _, r := range snap.Results {
-		known[r.Op.UserData] = true
-	}
+	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
 		if !known[key] {
 			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted while it ran"))
@@ -98,6 +112,9 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)
 		delete(l.unfinishedOps, r.Op.UserData)
+		if l.isHanded(r.Op.UserData) {
+			l.unacknowledged[r.Op.UserData] = true
+		}
 	}
 	for _, r := range lost {
 		l.LRMResult(r)

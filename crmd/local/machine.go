@@ -4,6 +4,7 @@
 package local
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -110,6 +111,18 @@ func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error,
 	t := l.NextToken()
 	l.answers[t] = then
 	l.Emit(step.CancelOp{On: l.on, Token: t, Resource: rsc, Action: op, Interval: every})
+}
+
+// keysIn returns the transition keys of all operations in a snapshot.
+func keysIn(snap lrmd.Snapshot) map[string]bool {
+	known := map[string]bool{}
+	for _, op := range slices.Concat(snap.InFlight, snap.Recurring) {
+		known[op.UserData] = true
+	}
+	for _, r := range snap.Results {
+		known[r.Op.UserData] = true
+	}
+	return known
 }
 
 // targetRC returns the exit code that the DC expects of an operation. The default is success.

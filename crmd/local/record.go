@@ -169,13 +169,13 @@ func (l *machine) sendAlerts(res lrmd.Result) {
 	}
 }
 
-// runningOps returns a resource's accepted but unfinished one-shot operations.
+// runningOps returns a resource's unfinished one-shot operations, acknowledged or not.
 // Each operation carries the transition key that the DC knows.
 func (l *machine) runningOps(rsc string) []lrmd.Op {
 	var ops []lrmd.Op
-	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
-		op, oneShot := l.unfinishedOps[key]
-		if !oneShot || op.Resource != rsc {
+	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
+		op := l.unfinishedOps[key]
+		if op.Resource != rsc {
 			continue
 		}
 		if r, again := l.repeated[key]; again {

@@ -63,14 +63,10 @@ func (l *machine) withdrawRefused() {
 // are an exception if the executor has restarted. The previous executor may have received them, so
 // they count as lost instead.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
-	known := slices.Concat(snap.InFlight, snap.Recurring)
-	for _, res := range snap.Results {
-		known = append(known, res.Op)
-	}
+	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {
 		op, open := l.accepted[key]
-		arrived := slices.ContainsFunc(known, func(o lrmd.Op) bool { return o.UserData == key })
-		if open && !arrived && (snap.Boot == l.boot || op.Interval > 0) {
+		if open && !known[key] && (snap.Boot == l.boot || op.Interval > 0) {
 			l.withdraw(op, errNotSent)
 		}
 	}

@@ -94,7 +94,7 @@ func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost
 		switch {
 		case precedesProbeIn(snap, r.Op):
 			lost = append(lost, r)
-		case again && waited:
+		case again && (waited || handed):
 			// The result of a repeated operation must go through LRMResult, which restores the
 			// transition key that the DC is waiting for.
 			lost = append(lost, r)

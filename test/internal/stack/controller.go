@@ -120,13 +120,19 @@ func (c *controller) watchCIB() {
 func (c *controller) watchExecutor() {
 	c.connect(executorDaemon, 0, func() {
 		e := c.m.executor
-		c.deliver(resultStream, step.LRMSnapshot{Snapshot: e.snapshot()})
+		c.deliverSnapshot(step.LRMSnapshot{Snapshot: e.snapshot()})
 		e.watcher = func(res lrmd.Result) { c.deliver(resultStream, step.LRMResult{Result: res}) }
 		e.onExit(func() {
 			c.deliver(resultStream, step.LRMLost{})
 			c.retry(0, c.watchExecutor)
 		})
 	})
+}
+
+// deliverSnapshot delivers an executor's snapshot. As in the engine, later answers do not overtake it.
+func (c *controller) deliverSnapshot(ev step.LRMSnapshot) {
+	c.deliver(resultStream, ev)
+	c.last[answerStream] = max(c.last[answerStream], c.last[resultStream])
 }
 
 // ping tells the controller when a local daemon stops or resumes answering.

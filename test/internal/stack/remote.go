@@ -181,7 +181,7 @@ func (s *session) poll() {
 		return
 	default:
 		side.session, s.serving, s.heard = s, s.to.executor, c.w.now
-		c.deliver(resultStream, step.LRMSnapshot{On: s.on, Snapshot: s.serving.snapshot()})
+		c.deliverSnapshot(step.LRMSnapshot{On: s.on, Snapshot: s.serving.snapshot()})
 		s.serving.watcher = func(res lrmd.Result) {
 			if s.live() {
 				c.deliver(resultStream, step.LRMResult{On: s.on, Result: res})

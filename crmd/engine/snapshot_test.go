@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A slowSnapshotExecutor accepts operations at once, while its empty snapshot is still on its way.
+type slowSnapshotExecutor struct {
+	lrmd.Executor
+	arrives chan struct{}
+}
+
+func (slowSnapshotExecutor) Execute(context.Context, lrmd.Op) (int, error) { return 1, nil }
+
+func (x slowSnapshotExecutor) Watch(context.Context) (lrmd.Watch, error) {
+	<-x.arrives
+	return emptyWatch{}, nil
+}
+
+type emptyWatch struct{}
+
+func (emptyWatch) Snapshot() lrmd.Snapshot                   { return lrmd.Snapshot{Boot: "2"} }
+func (emptyWatch) Next(context.Context) (lrmd.Result, error) { return lrmd.Result{}, lrmd.ErrClosed }
+func (emptyWatch) Close() error                              { return nil }
+
+// The core takes an accepted operation for lost if the snapshot of a new executor lacks it.
+func TestAnswerDoesNotOvertakeAnOlderSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := slowSnapshotExecutor{arrives: make(chan struct{})}
+		e := New(Config{
+			Core: view.DefaultConfig(1, "node1", func() string { return "id" }), Exec: x,
+			Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
+		})
+		go e.watchExecutor(t.Context())
+		synctest.Wait()
+		e.executeAction(step.Execute{Token: 1, Op: lrmd.Op{Resource: "vm", Action: "migrate_to"}})
+		synctest.Wait()
+		close(x.arrives)
+		if _, ok := (<-e.events)().(step.LRMSnapshot); !ok {
+			t.Error("the operation counts as accepted before a snapshot that lacks it")
+		}
+	})
+}

@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// invokeDuringRefresh orders an operation of "fs" while the executor has yet to answer a refresh.
+// The executor gets the operation after it has forgotten the resource.
+func invokeDuringRefresh(t *testing.T, op lrmd.Op) *Node {
+	t.Helper()
+	l := nodeRunning(t, orderedConfig, "fs")
+	l.Take()
+	l.forgetResource("fs", func(cib.Version, error) {})
+	forget := l.Take()[0].(step.ForgetRsc)
+	l.invokeOp(op)
+	request := takeRequests(l)[0]
+	l.Answered(forget.Token, 0, nil)
+	l.Answered(request.Token, 2, nil)
+	return l
+}
+
+func TestOperationOrderedDuringARefreshKeepsItsPendingRecord(t *testing.T) {
+	l := invokeDuringRefresh(t, stopOfFS)
+	if r := l.history.Resource("fs"); r == nil || !history.IsPending(r.Last()) {
+		t.Error("the running stop has no pending record, so a new DC would not wait for it")
+	}
+}
+
+func TestLostStartIsRepeatedAfterARefresh(t *testing.T) {
+	start := stopOfFS
+	start.Action = "start"
+	l := invokeDuringRefresh(t, start)
+	l.Quorum.Quorate = true
+	l.LRMResult(lrmd.Result{Op: start, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
+	if len(takeRequests(l)) != 1 {
+		t.Error("the start counts as failed")
+	}
+}
+
+func TestOperationCanceledBetweenTwoWatchesIsWithdrawn(t *testing.T) {
+	l := nodeRunning(t, orderedConfig)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+	l.Now.Wall = time.Unix(1600000000, 0)
+	l.invokeOp(stopOfFS)
+	l.Answered(takeRequests(l)[0].Token, 1, nil)
+	// The watch breaks, and a refresh cancels the queued stop before the next watch begins.
+	l.forgetResource("fs", func(cib.Version, error) {})
+	l.Answered(l.Take()[0].(step.ForgetRsc).Token, 0, nil)
+	l.Take()
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+	for _, a := range l.Take() {
+		if forget, ok := a.(step.ForgetRsc); ok {
+			l.Answered(forget.Token, 0, nil)
+		}
+	}
+	if r := l.history.Resource("fs"); r != nil && history.IsPending(r.Last()) {
+		t.Error("the stop stays pending until the DC records a timeout and fences the node")
+	}
+}
+
+// The repetition of a lost stop finishes before the new executor's snapshot is taken, and the
+// executor's answer arrives after that snapshot.
+func TestResultInASnapshotMayPrecedeTheAnswer(t *testing.T) {
+	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
+		l := nodeRunning(t, orderedConfig)
+		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+		l.invokeOp(stopOfFS)
+		request := takeRequests(l)[0]
+		l.GotMetadata(stopOfFS.Agent, "", lrmd.ErrNoAgent)
+		if repeated {
+			l.Answered(request.Token, 1, nil)
+			l.LRMResult(lrmd.Result{Op: stopOfFS, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
+			request = takeRequests(l)[0]
+			l.GotMetadata(stopOfFS.Agent, "", lrmd.ErrNoAgent)
+		}
+		l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{{Op: request.Op, CallID: 2}}})
+		l.Answered(request.Token, 2, nil)
+		if key := document.Get(l.history.Resource("fs").Last(), "transition-key"); key != stopOfFS.UserData || len(l.accepted) > 0 {
+			t.Errorf("%s: the result has the key %q, and %d operations count as running", name, key, len(l.accepted))
+		}
+	}
+}
