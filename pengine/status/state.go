@@ -188,6 +188,11 @@ func (c *Cluster) onlineNoFencing(n *Node) bool {
 }
 
 func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
+	if n.Member == 0 && n.Expected == "" && c.Options.StartupFencing && c.IsRunByQuorate() {
+		// A node gets an entry when it visits the ring or has an attribute set. Neither shows what it runs.
+		c.FenceNode(n, "peer has not been seen by the cluster", false)
+		return false
+	}
 	if n.Shutdown {
 		return n.Controller > 0
 	}
@@ -200,7 +205,7 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	case n.Join == "banned":
 		c.FenceNode(n, "peer failed Pacemaker membership criteria", false)
 	case n.isFencingRequested():
-		if n.Member <= 0 && n.Controller <= 0 && n.Join == "down" {
+		if c.wasFencedAsRequested(n) {
 			return false
 		}
 		c.FenceNode(n, "fencing was requested", false)
@@ -221,6 +226,12 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 		c.FenceNode(n, "peer was in an unknown state", false)
 	}
 	return n.Member > 0
+}
+
+// wasFencedAsRequested reports whether a node with a terminate attribute is known to be down. Quorate's DC
+// writes join="down" for a lost node too, so only the expected state shows that the node was fenced.
+func (c *Cluster) wasFencedAsRequested(n *Node) bool {
+	return n.Member <= 0 && n.Controller <= 0 && n.Join == "down" && (n.Expected == "down" || !c.IsRunByQuorate())
 }
 
 // isFencingRequested reports whether the node's terminate attribute requests fencing.
