@@ -27,11 +27,19 @@ const (
 
 const orphanedWhy = "this partition has no quorum, and the node that made the request has left it"
 
-// OnlyClusterAsks reports whether no client has a pending request for the target.
-func (l *Log) OnlyClusterAsks(target string) bool {
-	return !slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
-		return strings.EqualFold(e.Target, target) && !Request{Client: e.Client}.isFromCluster()
+// ClientAsks reports whether a client has a pending request for the target. It considers only the
+// clients on the nodes for which isHere returns true.
+func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
+		return strings.EqualFold(e.Target, target) && !Request{Client: e.Client}.isFromCluster() && isHere(e.Origin)
 	})
+}
+
+// AwaitsFirstDevice reports whether an operation has been announced and no device has succeeded for it yet. A DC
+// of an older release orders the first device before it announces the operation and its requester.
+func (l *Log) AwaitsFirstDevice(op string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
+		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
 }
 
 // standingFor returns whether this partition may begin the operation's current level.

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A node asks for its own fencing after a daemon outage. The node that runs the device ends up in a minority
+// during the delay, and cannot see that the daemon works again.
+func TestMinorityDropsTheDelayedFencingForAnOutage(t *testing.T) {
+	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
+	n := c.nodeRunning("r1")
+	runner := c.nodes[(n.i+1)%5]
+	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	n.handleEvent(step.DaemonLost{Daemon: step.ExecutorDaemon})
+	c.waitFor("fencing", time.Minute, c.isFencing)
+	c.runFor(time.Second)
+	c.split(map[int]int{runner.i: 1})
+	n.handleEvent(step.DaemonBack{Daemon: step.ExecutorDaemon})
+	if c.runFor(2 * time.Second); !n.crm {
+		n.startCRM()
+	}
+	c.runFor(3 * time.Minute)
+	c.wantFencings(n.name, 0)
+}
+
+// isolateRunner makes a node run a device with a long delay, and cuts that node off after the order.
+func (c *cluster) isolateRunner(runner *simNode, request func()) {
+	c.t.Helper()
+	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	request()
+	c.waitFor("fencing", 2*time.Minute, c.isFencing)
+	c.runFor(time.Second)
+	c.split(map[int]int{runner.i: 1})
+	c.runFor(3 * time.Minute)
+}
+
+// wantNoRunBy fails the test if the node has started a fence agent.
+func (c *cluster) wantNoRunBy(runner *simNode) {
+	c.t.Helper()
+	for _, e := range c.fenceRuns {
+		if e.Run.To == runner.id {
+			c.fatalf("%s fenced %s without quorum", runner.name, e.Run.Target)
+		}
+	}
+}
+
+func TestMinorityDropsTheDelayedFencingOfAnAbsentClient(t *testing.T) {
+	for _, action := range []string{"reboot", "off"} {
+		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
+		dc := c.dc()
+		runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
+		c.isolateRunner(runner, func() { dc.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: action}) })
+		c.wantNoRunBy(runner)
+		c.wantFencings(n.name, 1)
+	}
+}
+
+func TestMinorityDropsTheDelayedFencingOfARemoteNode(t *testing.T) {
+	c := withEditedRemotes(t)
+	runner := c.nodes[(c.dc().i+1)%3]
+	c.isolateRunner(runner, func() { c.crashRemote(c.remote("far")) })
+	c.wantNoRunBy(runner)
+}
