@@ -158,6 +158,9 @@ func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	if c.TakesDown(req.Target) {
 		c.supersedeUnfencings(req.Target)
 	}
+	if o.isClientPowerOff() {
+		c.keepOff(req.Target)
+	}
 	return o
 }
 
@@ -185,11 +188,23 @@ func (c *Coordinator) isHandling(id string) bool {
 func (c *Coordinator) findEquivalent(m callContext, req Request) *op {
 	for _, o := range c.sortedOps() {
 		if strings.EqualFold(o.req.Target, req.Target) && !c.hasEscaped(m, o) && (!o.abandoned || req.isFromCluster()) &&
-			(o.req.Action == req.Action || (req.isFromCluster() && o.req.Action != "on" && req.Action != "on")) {
+			o.req.satisfies(req) {
 			return o
 		}
 	}
 	return nil
+}
+
+// satisfies reports whether the action of r does what another request for the same target needs. A client's
+// "on" may use only a power switch, so it does not satisfy the cluster's need to unfence a node.
+func (r Request) satisfies(other Request) bool {
+	switch {
+	case !other.isFromCluster():
+		return r.Action == other.Action
+	case other.Action == "on":
+		return r.Action == "on" && r.isFromCluster()
+	}
+	return r.Action != "on"
 }
 
 // recentSuccess returns a successful result if the target has just been fenced. It applies
@@ -226,6 +241,9 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			return
 		case st == nil:
 			o.levels = o.levels[1:]
+			continue
+		case st.lenient && o.keepsOff:
+			l.advance()
 			continue
 		}
 		if why := c.whyObsolete(m, o); why != "" {

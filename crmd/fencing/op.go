@@ -47,17 +47,19 @@ type op struct {
 	// superseded is set if this unfencing operation overlaps with a fencing of the same target. The
 	// remaining unfencing steps must not run, because they would undo the fencing.
 	superseded bool
-	req        Request
-	joined     []Request // later requests that share the result
-	levels     []*level  // the remaining levels, starting with the current one
-	runID      string    // the ID of the current run, or ""
-	device     string    // the device of the current run
-	node       string    // the node of the current or the last run
-	waits      bool      // the operation is waiting for a busy device, or for an "on" action to end
-	deadline   time.Duration
-	recheckAt  time.Duration // when an operation that waits for an "on" action is resumed, or 0
-	lastWhy    string
-	cause      Cause // the cause of the failure that lastWhy describes
+	// keepsOff is set if a client has asked for the target to be switched off, so a reboot must not restore the power.
+	keepsOff  bool
+	req       Request
+	joined    []Request // later requests that share the result
+	levels    []*level  // the remaining levels, starting with the current one
+	runID     string    // the ID of the current run, or ""
+	device    string    // the device of the current run
+	node      string    // the node of the current or the last run
+	waits     bool      // the operation is waiting for a busy device, or for an "on" action to end
+	deadline  time.Duration
+	recheckAt time.Duration // when an operation that waits for an "on" action is resumed, or 0
+	lastWhy   string
+	cause     Cause // the cause of the failure that lastWhy describes
 }
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {

@@ -77,6 +77,13 @@ func (c *Coordinator) supersedeUnfencings(target string) {
 	}
 }
 
+// keepOff stops the operations in progress against a target from restoring its power.
+func (c *Coordinator) keepOff(target string) {
+	for _, o := range c.ops {
+		o.keepsOff = o.keepsOff || strings.EqualFold(o.req.Target, target)
+	}
+}
+
 // Postpone ends a request without starting an operation. Unlike [Refuse], it causes no backoff.
 func Postpone(req Request, why string, wall time.Time) Output {
 	e := failure(req, why, wall)
