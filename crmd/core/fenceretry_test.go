@@ -22,3 +22,15 @@ func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
 	works = true
 	c.awaitRecovery(time.Minute)
 }
+
+// The cluster has given up on a fencing, and the device is repaired during the last backoff.
+func TestRepairedDeviceIsTriedAfterTheLastBackoff(t *testing.T) {
+	c := formedOnNode3(t, 2)
+	c.fenceOK = func(string) bool { return false }
+	c.crash(2)
+	c.waitFor("the last attempt", 20*time.Minute, func() bool { return c.countLogged("giving up on fencing") > 0 })
+	c.runFor(5 * time.Second)
+	c.fenceOK = func(string) bool { return true }
+	c.configure("resources", deviceParameter("password", "right"))
+	c.awaitRecovery(2 * time.Minute)
+}

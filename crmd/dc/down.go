@@ -6,6 +6,7 @@ package dc
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -28,6 +29,26 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.eraseAttributes(n, nil)
 	s.onMigrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
+}
+
+// markUnlistedDown is like [nodeStates.markDown] for a cluster node that only the CIB knows by this name,
+// for example because it was removed from corosync.conf. It reports whether there is such a node.
+func (s *nodeStates) markUnlistedDown(name string, then func(error)) bool {
+	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
+		id, uname := document.ID(entry), document.Get(entry, "uname")
+		if !strings.EqualFold(uname, name) || document.Get(entry, "type") == "remote" {
+			continue
+		}
+		if n := s.Peers.ByUUID(id); n != nil && n.Ring {
+			return false // The ID belongs to a running machine with another name.
+		}
+		s.writer.writeStatus("fencing of "+uname, document.New("node_state", "id", id, "uname", uname,
+			"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down"))
+		s.writer.deleteStatus(id, view.StatePath(id, "transient_attributes"), nil)
+		s.writer.eraseHistory(id, then)
+		return true
+	}
+	return false
 }
 
 // dropFenceDevices reports whether a node has shut down with only fence devices still

@@ -136,7 +136,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
 		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
-		f.scheduleRetry(action, target)
+		// The timer is set even after stonith-max-attempts, because the change that led to this plan may be a repair.
+		f.Emit(step.SetTimer{Name: timerRefence, At: f.Now.Mono + max(wait, minRecheckDelay)})
 		f.transitions.skipAction(a)
 		return
 	}
@@ -320,15 +321,16 @@ func (f *fencer) onFenced(e fencing.Event) {
 	}
 	n := f.Peers.ByName(e.Target)
 	if e.Action == "on" {
-		f.transitions.noteUnfenced(e.Target)
 		f.states.clearCutOff(n)
-	} else if name := f.Remote(e.Target); n == nil && name != "" {
-		f.states.markRemoteDown(name, f.transitions.confirmFencingLater(e))
-		f.transitions.invalidate("remote node " + name + " was fenced")
+		// A client's request may only have switched the power on, so it does not replace the graph's unfencing.
+		if strings.HasPrefix(e.Client, fencing.Controller) {
+			f.transitions.noteUnfenced(e.Target)
+			f.transitions.confirmFencing(e, false)
+		}
 		return
 	}
-	if e.Action == "on" || n == nil {
-		f.transitions.confirmFencing(e, false)
+	if n == nil {
+		f.onNonPeerFenced(e)
 		return
 	}
 	if e.Back || !f.Record(n).Is(nodes.Unconfirmed, nodes.Fenced, nodes.CutOff) {
@@ -344,6 +346,19 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return
 	}
 	f.confirmDown(n, e)
+}
+
+// onNonPeerFenced handles the successful fencing of a target that the ring does not know.
+func (f *fencer) onNonPeerFenced(e fencing.Event) {
+	switch name, confirm := f.Remote(e.Target), f.transitions.confirmFencingLater(e); {
+	case name != "":
+		f.states.markRemoteDown(name, confirm)
+		f.transitions.invalidate("remote node " + name + " was fenced")
+	case f.states.markUnlistedDown(e.Target, confirm):
+		f.transitions.invalidate("node " + e.Target + " was fenced")
+	default:
+		f.transitions.confirmFencing(e, false)
+	}
 }
 
 // onInconclusiveFencing handles an inconclusive fencing result: no device failed, but the target

@@ -43,6 +43,7 @@ type fenceStates interface {
 	clearCutOff(n *peer.Node)
 	dropFenceDevices(n *peer.Node) bool
 	markRemoteDown(name string, then func(error))
+	markUnlistedDown(name string, then func(error)) bool
 	syncNodeStates()
 }
 
