@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// totemKeys is the prefix of the cmap keys that hold the ring's effective settings.
-	totemKeys = "runtime.config.totem."
+	// settingKeys is the prefix of the cmap keys that hold the ring's effective settings.
+	settingKeys = "runtime.config."
 	// timeoutPollInterval is how often the ring's timeouts are read. A reload can change them
 	// without changing the quorum view.
 	timeoutPollInterval = 5 * time.Second
@@ -40,7 +40,7 @@ func (e *Engine) readTimeouts(ctx context.Context) {
 	defer e.timeouts.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, timeoutPollInterval)
 	defer cancel()
-	entries, err := e.cfg.Bus.Cmap(ctx, totemKeys)
+	entries, err := e.cfg.Bus.Cmap(ctx, settingKeys)
 	if err != nil {
 		return
 	}
@@ -51,10 +51,12 @@ func (e *Engine) readTimeouts(ctx context.Context) {
 			continue
 		}
 		switch entry.Key {
-		case totemKeys + "token":
+		case settingKeys + "totem.token":
 			t.Token = time.Duration(ms) * time.Millisecond
-		case totemKeys + "consensus":
+		case settingKeys + "totem.consensus":
 			t.Consensus = time.Duration(ms) * time.Millisecond
+		case settingKeys + "quorum.hold":
+			t.Hold = time.Duration(ms) * time.Millisecond
 		}
 	}
 	if t.Token > 0 && t != e.timeouts.last {

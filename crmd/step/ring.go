@@ -14,6 +14,9 @@ type RingTimeouts struct {
 	// Consensus is how long a node waits for the others to agree on a new ring before it
 	// excludes those that have not answered.
 	Consensus time.Duration
+	// Hold is how long a new ring may deliver nothing while it waits for the quorum device, or for the
+	// quorum leases of lost nodes to expire.
+	Hold time.Duration
 }
 
 func (RingTimeouts) event() {}
@@ -24,13 +27,13 @@ const (
 	defaultConsensus = defaultToken * 6 / 5
 )
 
-// Reform returns how long the surviving nodes may need to install a new ring after a
-// fault. It covers the loss of the token and two attempts to reach consensus, since a
-// one-way link or a second fault can spoil the first attempt. The zero value stands for
-// the default timeouts.
+// Reform returns how long the surviving nodes may need to deliver messages again after a
+// fault. It covers the loss of the token, the wait for quorum, and two attempts to reach
+// consensus, since a one-way link or a second fault can spoil the first attempt. The zero
+// value stands for the default timeouts.
 func (t RingTimeouts) Reform() time.Duration {
 	if t.Token == 0 {
 		return defaultToken + 2*defaultConsensus
 	}
-	return t.Token + 2*t.Consensus
+	return t.Token + 2*t.Consensus + t.Hold
 }

@@ -55,6 +55,8 @@ type DeviceConfig struct {
 	// SyncTimeout limits how long a membership change waits for the quorum device when
 	// quorum depends on the device's vote.
 	SyncTimeout time.Duration
+	// Failover is how long a working device may need to vote for a new ring.
+	Failover time.Duration
 	// Key identifies the device's configuration. A reload replaces the device only if the
 	// key changes.
 	Key string

@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 	"github.com/quorate/quorate/messaging/qnet"
 	"github.com/quorate/quorate/messaging/qnet/cert"
+	"github.com/quorate/quorate/messaging/qnetd"
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
@@ -104,6 +105,7 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	for _, n := range cfg.Nodes {
 		core.Nodes = append(core.Nodes, uint32(n.ID))
 	}
+	cfg.Device.Failover = core.Failover()
 	if core.Failover() > cfg.Device.SyncTimeout {
 		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
 			"failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
@@ -116,6 +118,13 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 		Core: core, Path: s.Abs(d.Disk.Path), Timeout: cfg.Device.Timeout, Checks: checks, CheckEvery: every,
 		CheckLimit: d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2), Clock: s.Clock, Log: s.Log,
 	})
+}
+
+// quorumHold returns how long a new ring may deliver nothing while it waits for the quorum device, or
+// for the quorum leases of lost nodes to expire.
+func quorumHold(cfg *engine.Config) time.Duration {
+	lease := quorum.NewLease(cfg.Lease, 0)
+	return max(cfg.Lease+lease.Margin(), min(cfg.Device.Failover, cfg.Device.SyncTimeout))
 }
 
 // tokenHoldTime returns how long an idle ring holds the token.
@@ -178,6 +187,11 @@ func newNetClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristi
 	for _, n := range cfg.Nodes {
 		core.Nodes = append(core.Nodes, uint32(n.ID))
 	}
+	syncCheckLimit := d.Heuristics.SyncTimeout.Millis(cfg.Device.SyncTimeout / 2)
+	cfg.Device.Failover = time.Duration(qnetd.SilentFactor * float64(core.Heartbeat))
+	if core.Checks != qdevice.Off {
+		cfg.Device.Failover += syncCheckLimit // The server waits for the heuristics of all partitions.
+	}
 	dir := s.Abs(cert.NodeDir)
 	return client.New(client.Config{
 		Core: core, Addr: net.JoinHostPort(d.Net.Host, strconv.FormatUint(d.Net.Port.Or(qnet.DefaultPort), 10)),
@@ -195,7 +209,7 @@ func newNetClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristi
 			return t, nil
 		},
 		Timeout: cfg.Device.Timeout, Checks: checks, CheckLimit: d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2),
-		SyncCheckLimit: d.Heuristics.SyncTimeout.Millis(cfg.Device.SyncTimeout / 2), Clock: s.Clock, Log: s.Log,
+		SyncCheckLimit: syncCheckLimit, Clock: s.Clock, Log: s.Log,
 	})
 }
 

@@ -37,6 +37,9 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	}
 	es = append(es, who...)
 	es = append(es, effectiveTimerEntries(c, cfg)...)
+	if hold := quorumHold(cfg); hold > 0 {
+		es = append(es, cmap.Uint("runtime.config.quorum.hold", 32, uint64(hold.Milliseconds())))
+	}
 	es = append(es, bindAddrEntries(c, cfg)...)
 	if cfg.Transport == string(conf.Knet) {
 		es = append(es, knetEntries(c)...)

@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// After a node is lost, the new ring delivers nothing until the quorum device has decided and the lost
+// node's quorum lease has expired. A quorum disk may need 8.5 s for that by default.
+func TestWatchdogIsFedWhileANewRingWaitsForQuorum(t *testing.T) {
+	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 30 * time.Second} {
+		t.Run(hold.String(), func(t *testing.T) {
+			c := armedCluster(t, watchdogConfig())
+			for _, n := range c.nodes {
+				n.handleEvent(step.RingTimeouts{Token: 800 * time.Millisecond, Consensus: 960 * time.Millisecond, Hold: hold})
+			}
+			c.pinToNode3()
+			c.crash(2)
+			for _, n := range c.nodes[:2] {
+				n.delayRingInput(hold)
+			}
+			if c.runFor(2 * time.Minute); c.resets > 0 || !c.allRunning() {
+				t.Errorf("%d resets; all resources run: %t", c.resets, c.allRunning())
+			}
+		})
+	}
+}
