@@ -124,10 +124,12 @@ func (l *Node) writeRecord(key recordKey, value string) {
 }
 
 // whyNotProtected returns why this node must not start or promote resources yet, or "" if it may.
-// Without quorum the result is "", because the node cannot retract its self-fencing records then.
-// In that case no-quorum-policy decides what starts.
+// Without quorum the records do not matter, because the node cannot retract them then. In that case
+// no-quorum-policy decides what starts, unless the start would only get the node reset.
 func (l *Node) whyNotProtected() string {
 	switch {
+	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && l.isArmed():
+		return "the watchdog of " + l.name + " would reset it, because it has no quorum"
 	case !l.Quorum.Quorate:
 	case !l.isArmed() && l.isReliedOn(byWatchdog):
 		return "the other nodes rely on the watchdog of " + l.name + ", which is not armed"

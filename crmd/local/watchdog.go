@@ -150,7 +150,7 @@ func (l *Node) watchdogTick() {
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
-	runs := l.mayHoldResources()
+	runs := l.needsWatchdog()
 	unproven := !l.hasValidLease() && (runs || l.isConnected() && l.Quorum.Quorate)
 	switch {
 	case w.isBeingFenced(): // The order has been logged.

@@ -83,8 +83,17 @@ func (l *Node) GiveUpShutdown() {
 }
 
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
-func (l *Node) mayHoldResources() bool {
-	return !l.ready || l.hasStrays() || len(l.unacknowledged)+len(l.accepted) > 0 || l.anyActive() || l.mayMissArrival()
+func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWatchdog() }
+
+// needsWatchdog is like mayHoldResources, but ignores running probes and monitors, which start nothing. A slow
+// probe would otherwise reset an idle node that has no quorum, such as the first node of a cold start.
+func (l *Node) needsWatchdog() bool {
+	for _, op := range l.accepted {
+		if op.Action != "monitor" {
+			return true
+		}
+	}
+	return !l.ready || l.hasStrays() || len(l.unacknowledged) > 0 || l.anyActive() || l.mayMissArrival()
 }
 
 // holdsOnlyUnmanaged reports whether resources may be active here and all of them are unmanaged.
