@@ -34,6 +34,7 @@ func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()
 	c.noteMissedOrders()
+	c.node.NoteMissedOrders()
 	v.Fences.NoteMissedQuorum()
 	// The absent nodes may have had quorum until now, and may still be stopping their resources.
 	for _, n := range v.Peers.All() {

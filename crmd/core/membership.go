@@ -56,6 +56,7 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 			c.noteMissedQuorum()
 		}
 	}
+	c.node.NoteReturningMembers(cc)
 	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	v.Speakers.Members(cc.Members)
 	for _, l := range cc.Left {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // This file reads the evidence that a node fences itself. The file selffence.go explains and writes it.
@@ -112,6 +113,10 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	}
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
+
+// hasCurrentRecords reports whether this node's CIB is recent enough to accept the result of an order on the
+// evidence of a self-fencing record. The CIB daemon may be down or hung while the target retracts its record.
+func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool { return !l.Stale && l.hasConfigurationOf(f) }
 
 // isReliedOn reports whether other nodes may rely on this node to fence itself by method m.
 func (l *Node) isReliedOn(m method) bool {

@@ -126,14 +126,19 @@ const maxDeferredRuns = 256
 // deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has. It
 // reports whether the order must wait. If the device never starts, the DC times the order out.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
-	if f.Action != "on" || f.To != l.Cfg.Self ||
-		cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
+	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) {
 		return false
 	}
 	if len(l.early) < maxDeferredRuns {
 		l.early = append(l.early, deferredRun{from, *f, l.Now.Mono})
 	}
 	return true
+}
+
+// hasConfigurationOf reports whether this node's configuration is at least as new as that of the DC was
+// when the DC gave the order.
+func (l *Node) hasConfigurationOf(f *wire.FenceRun) bool {
+	return cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0
 }
 
 func (l *Node) runDeferred() {

@@ -6,6 +6,7 @@ package local
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -47,9 +48,8 @@ type sbdState struct {
 
 // A sentPill describes a fence device run that sends an SBD poison pill.
 type sentPill struct {
-	id     string
+	run    wire.FenceRun
 	device fencing.Device
-	target string
 }
 
 func (l *Node) configureSBD() {
@@ -116,6 +116,29 @@ func (l *Node) isSafeFromFencing() bool {
 	return !l.fenced && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
+// NoteMissedOrders records that another partition may have ordered this node's fencing until now. A node that
+// was paused goes from one quorate ring straight to the next, so no quorum view shows that partition.
+func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
+
+// NoteReturningMembers must be called for each change of the group. A member that leaves and joins in one
+// change has been in another ring. That ring may have fenced this node, unless fencing needs quorum and the
+// members that stayed have quorum without the vote of a quorum device.
+func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
+	var returned bool
+	var stayedVotes uint32
+	for _, n := range l.Quorum.Nodes {
+		left := slices.ContainsFunc(cc.Left, func(c messaging.MemberChange) bool { return c.Member.Node == n.ID })
+		joined := slices.ContainsFunc(cc.Joined, func(c messaging.MemberChange) bool { return c.Member.Node == n.ID })
+		returned = returned || left && joined
+		if !joined && slices.ContainsFunc(cc.Members, func(m messaging.MemberID) bool { return m.Node == n.ID }) {
+			stayedVotes += n.Votes
+		}
+	}
+	if returned && (stayedVotes < l.Quorum.Quorum || l.whyWatchdogUnsafe() != "") {
+		l.NoteMissedOrders()
+	}
+}
+
 // Vouched handles the executor's answer to a [step.Vouch] action, and reports whether
 // WatchesSBD has changed.
 func (l *Node) Vouched(ev step.Vouched) bool {
@@ -150,7 +173,7 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
 			return false
 		}
-		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{id: f.ID, device: d, target: f.Target})
+		m.pills = append(m.pills[max(len(m.pills)+1-maxPills, 0):], sentPill{run: *f, device: d})
 	}
 	return true
 }
@@ -162,11 +185,16 @@ func (l *Node) CheckedInVain() error {
 }
 
 // SentInVain returns an error if the target of a fence device run may have missed its SBD poison
-// pill. That happens if the target stopped watching the SBD disks during the run.
+// pill. That happens if the target stopped watching the SBD disks during the run, which an outdated
+// CIB does not show.
 func (l *Node) SentInVain(id string) error {
 	for _, p := range l.mailbox.pills {
-		if p.id == id {
-			return l.checkSBDWatcher(p.device, p.target)
+		switch {
+		case p.run.ID != id:
+		case !l.hasCurrentRecords(&p.run):
+			return fmt.Errorf("the CIB of %s is too old to show that %s watches the SBD disks", l.name, p.run.Target)
+		default:
+			return l.checkSBDWatcher(p.device, p.run.Target)
 		}
 	}
 	return nil

@@ -348,7 +348,7 @@ func (l *Node) AwaitWatchdogs() {
 		switch unneeded := l.whyUnneeded(&w.run); {
 		case unneeded != "":
 			ran.Why, ran.Cause = unneeded, string(fencing.Withdrawn)
-		case away && l.confirmRingLasted(w.away+w.lasts) && !l.Stale:
+		case away && l.confirmRingLasted(w.away+w.lasts) && l.hasCurrentRecords(&w.run):
 			// The evidence is checked again, because the target may have disarmed its watchdog
 			// after the order, or this node's CIB may have been out of date.
 			if ran.Why = l.whyNoWatchdogFencing(&w.run); ran.Why != "" {
