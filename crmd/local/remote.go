@@ -181,7 +181,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.onSnapshot(snap)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
-		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results) == 0 {
+		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results)+len(snap.Strays) == 0 {
 			l.erase(r, "transient_attributes") // the attributes date from before the remote node rebooted
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}

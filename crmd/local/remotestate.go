@@ -117,7 +117,11 @@ func (l *Node) writeDisconnected(r *remote, clean bool) {
 		l.failBundleContainer(r)
 	}
 	l.ownWrite(statusUpdate(state), nil)
-	l.erase(r, "transient_attributes")
+	// Resources that keep running, as in a guest that migrates live, still depend on the node's attributes.
+	// Those are erased later if the node is fenced or turns out to have rebooted.
+	if idle || drained || !clean {
+		l.erase(r, "transient_attributes")
+	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
 }
 
