@@ -78,7 +78,7 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 		}
 	default:
 		n.Shutdown = true
-		if s.c.Options.FencingEnabled && !n.Maintenance && s.mayHideResources(n) {
+		if s.c.Options.FencingEnabled && !n.Maintenance && (s.mayHideResources(n) || s.isLostRemovedGuest(n)) {
 			s.fenceNode(n, "resources are in unknown state and the connection cannot be started", false)
 		}
 	}

@@ -102,8 +102,26 @@ func (r *rsc) setInstanceRoles() {
 	r.sortPromotable()
 	promoted := 0
 	for _, k := range r.children {
-		k.setRole(&promoted)
+		if k.cannotBeDemoted() {
+			promoted++
+		}
 	}
+	for _, k := range r.children {
+		if k.cannotBeDemoted() {
+			k.setRole(new(0)) // it has been counted already
+		} else {
+			k.setRole(&promoted)
+		}
+	}
+}
+
+// cannotBeDemoted reports whether an instance is promoted and unmanaged, for example because its node is in
+// maintenance. It counts toward promoted-max even if its node was removed. Pacemaker then promotes another instance
+// beside it, and for compatibility so does the scheduler for a CIB that comes from Pacemaker.
+func (r *rsc) cannotBeDemoted() bool {
+	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
+		return p.Role == status.RolePromoted && len(p.ActiveOn) > 0 && !p.Is(status.Managed) && r.s.c.IsRunByQuorate()
+	})
 }
 
 func (r *rsc) currentUnpromoted() {

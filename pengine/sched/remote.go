@@ -262,6 +262,9 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 	}
 	switch task := migrationAsStop(a.task); task {
 	case taskStart, taskPromote:
+		if a.rsc.activeOn(a.node) && s.c.IsLeftDisconnected(a.node) {
+			return // the resource keeps running without the connection, and so may its dependents
+		}
 		orderAfterStart(l, a, relFirstImpliesThen)
 		orderAfterStart(conn, a, 0)
 	case taskStop, taskDemote:

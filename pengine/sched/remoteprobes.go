@@ -38,13 +38,20 @@ func (s *scheduler) canProbeAtOnce(n *node) bool {
 // one with active resources: it is probed once it is connected again, or fenced if it cannot be connected.
 // Without fencing, the node counts as down as soon as its connection has failed.
 func (s *scheduler) mayHideResources(n *node) bool {
-	if !n.RemoteInUse || n.Online || n.Unclean {
+	if !n.RemoteInUse || n.Online && !isStranded(n) || n.Unclean {
 		return false
 	}
 	if !s.c.Options.FencingEnabled && n.Connection.Any(status.Failed|status.ConnectFailed) {
 		return false
 	}
 	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
+}
+
+// isStranded reports whether a remote node's connection is unmanaged and its holder is lost. The node is
+// shown as online until the holder has been fenced, but nothing can reach it.
+func isStranded(n *node) bool {
+	works := func(holder *node) bool { return holder.Online && !holder.Unclean }
+	return !n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, works)
 }
 
 // mayBeActiveOn reports whether the history of a remote node leaves open that a part of r runs there.

@@ -5,6 +5,7 @@ package sched
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -59,4 +60,38 @@ func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 		}
 	}
 	return steps, !slices.ContainsFunc(steps, func(a *action) bool { return !a.belongsInGraph() })
+}
+
+// isLostRemovedGuest reports whether a guest node that was removed from the configuration cannot be
+// reached, and may run resources that its history does not show. Only its fencing can end them.
+func (s *scheduler) isLostRemovedGuest(n *node) bool {
+	if !n.IsGuest() || n.Online || !n.Connection.Is(status.Removed) || !s.c.WasInUse(n) {
+		return false
+	}
+	return len(n.Connection.Launcher.ActiveOn) > 0 && slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
+}
+
+// awaitRemovedReplicas makes the promotions in a bundle wait for the containers of its removed replicas.
+// Such a replica is not probed, so its instance may be promoted without a history that says so.
+func (s *scheduler) awaitRemovedReplicas() {
+	for _, n := range s.nodes {
+		if !n.IsGuest() || !n.Connection.Launcher.Is(status.Removed) || !s.c.WasInUse(n) {
+			continue
+		}
+		owner := s.of[s.c.FindResource(n.Name[:max(strings.LastIndex(n.Name, "-"), 0)], status.MatchExact)]
+		if owner == nil || owner.bundle == nil || owner.bundle.child == nil {
+			continue
+		}
+		instances := owner.bundle.child.primitives()
+		if slices.ContainsFunc(instances, func(r *rsc) bool { return r.Probed.Has(n) }) {
+			continue
+		}
+		for _, stop := range s.of[n.Connection.Launcher].findTask(taskStop, nil, false) {
+			for _, r := range instances {
+				for _, promotion := range r.findTask(taskPromote, nil, false) {
+					order(stop, promotion, relOrdered)
+				}
+			}
+		}
+	}
 }

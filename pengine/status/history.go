@@ -41,6 +41,7 @@ func TargetRC(op *etree.Element) int {
 
 // unpackHistory unpacks the operation histories of all resources on a node.
 func (c *Cluster) unpackHistory(n *Node, state *etree.Element) {
+	n.Maintenance = n.Maintenance || c.IsLeftDisconnected(n)
 	list := document.At(state, "lrm", "lrm_resources")
 	removedLaunched := false
 	for e := range document.Children(list, "lrm_resource") {

@@ -29,8 +29,14 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	if !n.IsGuest() {
 		return c.lostMigrationTarget(n)
 	}
+	return n.Connection.Is(Managed) && c.runsAfterCleanDisconnect(n)
+}
+
+// runsAfterCleanDisconnect reports whether a guest's container and resources are still running, and its
+// connection has stopped without a failure.
+func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 	conn, container := n.Connection, n.Connection.Launcher
-	if conn.Role != RoleStopped || conn.Is(Failed) || !conn.Is(Managed) {
+	if conn.Role != RoleStopped || conn.Is(Failed) {
 		return false
 	}
 	isLost := func(host *Node) bool { return !host.Online || host.Unclean }
@@ -39,6 +45,16 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr)) && n.hasActiveHistory(c)
+}
+
+// IsLeftDisconnected reports whether a guest node was disconnected cleanly, and can be neither connected
+// again nor fenced because its healthy container is unmanaged. Its resources have not failed, so they are
+// left alone as if the guest were in maintenance.
+func (c *Cluster) IsLeftDisconnected(n *Node) bool {
+	if !n.IsGuest() || n.Online || n.RemoteFenced || n.RemoteReset {
+		return false
+	}
+	return !n.Connection.Launcher.Is(Managed) && c.runsAfterCleanDisconnect(n)
 }
 
 // markReconnecting makes the cluster reconnect to remote nodes that still run resources although

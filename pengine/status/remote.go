@@ -27,6 +27,20 @@ func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	})
 }
 
+// WasInUse reports whether a remote or guest node may run resources that its history does not show. It
+// is the counterpart of [Node.RemoteInUse] that covers guest nodes too.
+func (c *Cluster) WasInUse(n *Node) bool {
+	if !n.IsGuest() {
+		return n.RemoteInUse
+	}
+	// Read the XML, because the state of a node that was removed from the configuration is not unpacked.
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	if document.Get(state, "absent") != "false" || intAttr(state, "node_fenced", 0) != 0 {
+		return false
+	}
+	return document.Get(state, "in_ccm") == "true" || len(c.unprobedOn(n, state)) > 0
+}
+
 // AwaitsConnection reports whether a remote node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.

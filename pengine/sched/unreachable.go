@@ -1,0 +1,104 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file keeps mandatory orders with resources on a remote or guest node that cannot be reached. Such a
+// resource runs on until the node has been fenced.
+//
+// Pacemaker does not wait in these cases. For compatibility, the orderings in this file are omitted for a
+// CIB that comes from Pacemaker.
+
+// fencingOf returns the action that fences a node, or nil if there is none.
+func (s *scheduler) fencingOf(n *node) *action {
+	for _, op := range []string{"off", "reboot"} {
+		if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && !f.is(optional) {
+			return f
+		}
+	}
+	return nil
+}
+
+// awaitFencingOfPromotedReplicas makes everything that is ordered after a bundle's demotion wait for the
+// fencing of its promoted replicas. The implied demotion cannot wait itself, because the stop of the
+// container, which is the fencing, comes after it.
+func (s *scheduler) awaitFencingOfPromotedReplicas() {
+	for _, demotion := range s.actions {
+		if demotion.task != taskDemote || !demotion.is(pseudo) || !demotion.node.IsGuest() || !demotion.rsc.InBundle() {
+			continue
+		}
+		f := s.fencingOf(demotion.node)
+		if f == nil || !s.c.IsRunByQuorate() {
+			continue
+		}
+		for _, o := range s.orderings {
+			for _, then := range o.actionsAfterDemotionOf(demotion.rsc) {
+				// Other constraints may make the container's stop wait for this action.
+				s.walk++
+				if !s.comesAfter(f, then) {
+					order(f, then, relOrdered|relUnrunnableFirstBlocks)
+					s.update(then)
+				}
+			}
+		}
+	}
+}
+
+// awaitHiddenDependents delays the stops and demotions of what an unprobed resource depends on, if that
+// resource may be running on a disconnected node. They wait until the node has been probed or fenced.
+func (s *scheduler) awaitHiddenDependents() {
+	var needs requirements
+	for _, n := range s.nodes {
+		if n.Connection == nil || !s.c.WasInUse(n) || s.canProbeAtOnce(n) {
+			continue
+		}
+		if needs == nil {
+			needs = s.startRequirements()
+		}
+		for _, top := range s.rscs {
+			for _, r := range top.primitives() {
+				if proof := r.proofOfStateOn(n); proof != nil {
+					r.holdPrerequisites(needs.of(r), proof)
+				}
+			}
+		}
+	}
+}
+
+// proofOfStateOn returns the probe or fencing in the graph that ends the doubt whether a primitive runs on
+// a remote or guest node. It returns nil if there is no doubt, or no such action.
+func (r *rsc) proofOfStateOn(n *node) *action {
+	if r.knownOn(n) || !r.mayBeActiveOn(n) {
+		return nil
+	}
+	if f := r.s.fencingOf(n); f != nil && f.belongsInGraph() {
+		return f
+	}
+	for _, a := range r.findTask(taskMonitor, n, true) {
+		if a.isProbe() && a.belongsInGraph() {
+			return a
+		}
+	}
+	return nil
+}
+
+// holdPrerequisites orders the stops and demotions of the prerequisites of r after an action, unless that
+// action waits for them.
+func (r *rsc) holdPrerequisites(prerequisites []*rsc, first *action) {
+	for _, p := range prerequisites {
+		if p.Variant != status.Primitive || p.Is(status.IsConnection) || p.Top(true) == r.Top(true) {
+			continue
+		}
+		for _, a := range slices.Concat(p.findTask(taskStop, nil, false), p.findTask(taskDemote, nil, false)) {
+			if !a.is(pseudo) && a.belongsInGraph() && !r.s.dependsOn(first, a, map[*action]bool{}) {
+				order(first, a, relOrdered)
+			}
+		}
+	}
+}
