@@ -102,28 +102,40 @@ func buildMutants(t *testing.T) string {
 	return program
 }
 
+var verdict = regexp.MustCompile(`FAILURE (G\d: .*)`)
+
+// replayMutant runs a seed or a scenario file with one mutant, or with none if its name is empty.
+// It returns the broken guarantee, or "".
+func replayMutant(t *testing.T, program, mutant, scenario string) string {
+	t.Helper()
+	run := exec.CommandContext(t.Context(), program, "-test.run=Replay", "-replay="+scenario)
+	run.Env = append(os.Environ(), "QUORATE_MUTANT="+mutant)
+	out, err := run.CombinedOutput()
+	if found := verdict.FindSubmatch(out); found != nil {
+		return string(found[1])
+	}
+	if err != nil {
+		t.Errorf("%s with the mutant %q ends without a verdict: %v", scenario, mutant, err)
+	}
+	return ""
+}
+
 func TestMutantsAreCaught(t *testing.T) {
 	if os.Getenv("QUORATE_SIM_MUTANTS") == "" {
 		t.Skip("QUORATE_SIM_MUTANTS is not set")
 	}
 	program := buildMutants(t)
-	verdict := regexp.MustCompile(`FAILURE (G\d: .*)`)
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
 		t.Run(name, func(t *testing.T) {
-			replay := func(mutant string) [][]byte {
-				run := exec.CommandContext(t.Context(), program, "-test.run=Replay", "-replay=testdata/"+name+".txt")
-				run.Env = append(os.Environ(), "QUORATE_MUTANT="+mutant)
-				out, _ := run.CombinedOutput() // the verdict is in the output
-				return verdict.FindSubmatch(out)
+			file := "testdata/" + name + ".txt"
+			if failure := replayMutant(t, program, "", file); failure != "" {
+				t.Fatalf("the scenario fails without the mutant too: %s", failure)
 			}
-			if found := replay(""); found != nil {
-				t.Fatalf("the scenario fails without the mutant too: %s", found[1])
-			}
-			found := replay(name)
-			if found == nil {
+			failure := replayMutant(t, program, name, file)
+			if failure == "" {
 				t.Fatal("the scenario does not catch the mutant")
 			}
-			t.Logf("caught by %s", found[1])
+			t.Logf("caught by %s", failure)
 		})
 	}
 }
