@@ -61,7 +61,7 @@ func (c *Core) archive(a *archive) {
 		}
 	}
 	a.flags(&c.started, &c.left, &c.graceUsed, &c.failedToRecv, &c.originated, &c.held, &c.wanted,
-		&c.arrived, &c.setRetrans, &c.waitSync, &c.flow.again, &c.patient)
+		&c.arrived, &c.setRetrans, &c.waitSync, &c.flow.again, &c.patient, &c.takesTurn)
 	num(a, &c.state)
 	for i := range c.timers {
 		t := &c.timers[i]

@@ -142,6 +142,7 @@ func (c *Core) nextPacket(s *msgSet, seq uint64) []byte {
 		}
 	}
 	s.put(seq, packet, c.self, m.Recovery)
+	c.takesTurn = c.state == Operational && c.lastMine > 0 && seq == c.lastMine+2
 	c.lastMine, c.spoke = seq, c.now
 	return packet
 }

@@ -97,6 +97,9 @@ func (c *Core) acceptToken(t *wire.Token) {
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
+// If two nodes send alternately, as with a request and its acknowledgement, the most recent sender
+// leaves the first hold to the other node, which is likely to send next.
+//
 // The other nodes only record that the token may be held, so that they know to request the token
 // when they want to send. If only one node is sending (see Core.isSoleSender), that node keeps the
 // token without waiting for the ring to become idle.
@@ -109,6 +112,10 @@ func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	}
 	if c.state == Operational && c.canSend() || c.state == Recovery && t.Aru == t.Seq {
 		return false
+	}
+	if c.takesTurn && c.unchanged == c.cfg.SeqnoUnchanged && t.Aru == t.Seq && !missing {
+		c.held = true
+		return c.lastMine+1 == t.Seq && !wanted
 	}
 	if c.lastMine != t.Seq || t.Seq == 0 && !rep {
 		c.held = true
@@ -394,7 +401,8 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	c.held = c.storedSeq == 0 // once a message has been sent, only the last sender holds the token
+	// Another node may hold the token if no message has been sent yet, or after the first hold.
+	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
 }
@@ -411,6 +419,11 @@ func (c *Core) cancelHold() {
 	if c.timers[TimerHold].armed {
 		c.releaseHold(true)
 		return
+	}
+	if c.lastMine > 0 && c.lastMine == c.storedSeq {
+		// This node must not keep the token as the sole sender when it arrives, because the request
+		// tells the other nodes that the token is moving.
+		c.wanted = true
 	}
 	c.stats.HoldCancels++
 	h := wire.HoldCancel{Ring: c.ring}
