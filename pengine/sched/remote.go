@@ -170,6 +170,7 @@ func (s *scheduler) breakConnectionCycles() {
 	if !s.c.HaveRemoteNodes {
 		return
 	}
+	s.breakGuestFencingCycles()
 	for _, a := range s.actions {
 		if a.task != taskStop || !a.belongsInGraph() {
 			continue
