@@ -148,6 +148,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 	canFence := w.cfg.fencing != "none" && w.device.faultAt(w.now) == ""
 	for _, m := range w.machines {
 		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
+		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
 		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
 		detached := m.on && !m.enabled && m.mayHaveServices()
@@ -159,6 +160,20 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
 			w.showsMissingWatchdogRecord(m, able):
 			w.recovery.settled = false
+			return true
+		}
+	}
+	return false
+}
+
+// hasLostTicket reports whether a machine must be fenced because it runs a resource whose ticket has
+// loss-policy=fence and is not granted.
+func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
+	if w.cfg.fencing == "none" || !m.fencingStatus.needsTicket || document.Get(ticketOf(root), "granted") == "true" {
+		return false
+	}
+	for _, s := range m.services { // any order: one match is enough
+		if s.spec.line.text("ticket", "") == "fence" {
 			return true
 		}
 	}
