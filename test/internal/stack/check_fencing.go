@@ -61,10 +61,11 @@ type fencingStatus struct {
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
 
-	// The following two fields record which controllers know that the machine is safely down,
-	// and why it is down.
+	// The following three fields record which controllers know that the machine is safely down,
+	// why it is down, and since when they know that.
 	knownDownBy []*controller
 	downBy      string
+	downSince   time.Duration
 	claims      int // how often a cluster node has connected to the remote machine
 	// lostServices holds the services that were running when the machine was lost. They are kept
 	// until the machine is fenced or rejoins the cluster.
@@ -232,7 +233,7 @@ func (w *world) onFenced(by *controller, target *machine, conclusive bool) {
 // record takes effect only if the ring lasts long enough to deliver the message.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
-	claims := m.fencingStatus.claims
+	claims, since := m.fencingStatus.claims, w.now
 	w.after(time.Second, func() {
 		if m.boots != boots || m.bus != plans || m.fencingStatus.claims != claims {
 			return
@@ -242,7 +243,7 @@ func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 				return
 			}
 		}
-		m.fencingStatus.knownDownBy, m.fencingStatus.downBy = present, why
+		m.fencingStatus.knownDownBy, m.fencingStatus.downBy, m.fencingStatus.downSince = present, why, since
 	})
 }
 
@@ -350,7 +351,7 @@ func (w *world) checkFencing(by, target *machine) {
 	}
 	informed := controllersOf(by.bus)
 	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
-		return !slices.Contains(st.knownDownBy, c)
+		return !slices.Contains(st.knownDownBy, c) || c.knowledge.unsureUntil[target] > st.downSince
 	})
 	// A clean exit says nothing about a resource that another node has sent, even if it never arrived.
 	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0)

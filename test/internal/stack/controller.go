@@ -45,6 +45,7 @@ type controller struct {
 	// cancelCompute ends the scheduler run in progress.
 	cancelCompute func()
 	run           *transitionRun
+	knowledge     knowledge
 }
 
 type timer struct{ at time.Duration }
@@ -91,7 +92,10 @@ func (c *controller) connect(d daemon, attempt int, then func()) {
 func (c *controller) watchQuorum() {
 	c.connect(messagingDaemon, 0, func() {
 		b := c.m.bus
-		b.watch(c.process, func(v messaging.QuorumView) { c.step(step.Quorum{View: v}) })
+		b.watch(c.process, func(v messaging.QuorumView) {
+			c.knowledge.onQuorumView(v.Quorate, c.w.now)
+			c.step(step.Quorum{View: v})
+		})
 		b.onExit(func() { c.retry(0, c.watchQuorum) })
 	})
 }
@@ -104,6 +108,7 @@ func (c *controller) watchCIB() {
 		s.watcher = func(p *replica.Publish) {
 			version := operation.VersionOf(p.New)
 			if p.Whole {
+				c.w.onCIBReplaced(&c.knowledge, p.New)
 				c.deliver(cibStream, step.CIBSnapshot{Root: p.New, Version: version})
 			} else if diff := c.patches.Make(p.Old, p.New); diff != nil {
 				c.deliver(cibStream, step.CIBChanged{Root: p.New, Version: version, Patch: diff})

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A knowledge tracks whether a controller can still be sure that a machine is down. While the controller
+// lacks quorum, the machine can boot, join a quorum elsewhere and start resources. From then on, only the CIB
+// can rule that out, so the controller is no longer sure once it gets a CIB that does not show the machine as down.
+type knowledge struct {
+	inquorate   bool
+	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
+	// unsureUntil holds, for each machine, the time up to which the controller's observations are no longer proof.
+	unsureUntil map[*machine]time.Duration
+}
+
+// onQuorumView records whether a controller has quorum.
+func (k *knowledge) onQuorumView(quorate bool, now time.Duration) {
+	if k.inquorate {
+		k.inquorateAt = now
+	}
+	k.inquorate = !quorate
+}
+
+// onCIBReplaced records that a controller has received a whole CIB.
+func (w *world) onCIBReplaced(k *knowledge, root *etree.Element) {
+	k.onQuorumView(!k.inquorate, w.now)
+	if k.unsureUntil == nil {
+		k.unsureUntil = map[*machine]time.Duration{}
+	}
+	for _, m := range w.machines {
+		state := document.ChildWith(document.Section(root, "status"), "node_state", "uname", m.name)
+		if document.Get(state, "expected") != "down" && document.Get(state, "absent") != "true" {
+			k.unsureUntil[m] = k.inquorateAt
+		}
+	}
+}
