@@ -249,12 +249,9 @@ func (s statements) restrictTo(members []messaging.MemberID) statements {
 // synchronization. The record's Voter field is not set.
 func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record {
 	merged := s[ch.config].Record
-	merged.Voter = false
+	merged.Voter, merged.Revoked = false, s.endedGrants(members)
 	for _, m := range members {
 		other := s[m].Record
-		for _, grant := range other.Revoked {
-			merged.revoke(grant)
-		}
 		if other.ID != merged.ID {
 			continue
 		}
@@ -272,6 +269,23 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		}
 	}
 	return merged
+}
+
+// endedGrants merges the members' lists of ended grants, oldest grant first. Nothing shows which
+// list is the latest, so it takes the entries of all lists in turn, newest first, until the result is
+// full. An old list therefore cannot displace another member's latest revocations.
+func (s statements) endedGrants(members []messaging.MemberID) []string {
+	var all []string
+	for age := 1; age <= maxRevoked; age++ {
+		for _, m := range members {
+			list := s[m].Record.Revoked
+			if i := len(list) - age; i >= 0 && len(all) < maxRevoked && !slices.Contains(all, list[i]) {
+				all = append(all, list[i])
+			}
+		}
+	}
+	slices.Reverse(all)
+	return all
 }
 
 func compareBool(a, b bool) int {

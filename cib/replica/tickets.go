@@ -192,10 +192,11 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 // isOutdated reports whether the status section that a merge chose is outdated, because the cluster
 // has continued without the member that supplies it. The other members may then have begun to
 // revoke that member's tickets before they lost power. A later election [term] without a majority
-// is not enough evidence, because with two_node both sides may have kept quorum.
+// is not enough evidence, because with two_node both sides may have kept quorum. The same applies
+// to a section from a snapshot, or from a replica that had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
-	if !source.Running || source.InTerm || own.ID != c.record.ID {
+	if source.InTerm || own.ID != c.record.ID {
 		return false
 	}
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0

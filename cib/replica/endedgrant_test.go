@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The list of ended grants is full. Nodes 1 and 2 acknowledge another revocation, and lose power
+// before the ring has noticed that node 3 is cut off. The older list of node 3 must not displace
+// that revocation.
+func TestRevocationSurvivesMergeOfFullLists(t *testing.T) {
+	for _, earlier := range []int{1, maxRevoked} {
+		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			w.quiet = true
+			first, cutOff := w.nodes[0], w.nodes[2]
+			for range earlier {
+				w.setTicket(first, true)
+				w.setTicket(first, false)
+				w.drain()
+			}
+			w.setTicket(first, true)
+			w.drain()
+
+			w.part[cutOff.id] = 1
+			first.asked[first.next+1] = "revocation"
+			w.setTicket(first, false)
+			w.drain()
+			if !w.acked["revocation"] {
+				t.Fatal("the revocation was not acknowledged")
+			}
+			w.part[cutOff.id] = 0
+			w.crash(first)
+			w.crash(w.nodes[1])
+			w.drain()
+			w.start(first)
+			w.drain()
+			if isGranted(first.core) {
+				t.Error("the revoked ticket is granted again")
+			}
+		})
+	}
+}
+
+// cleanUpTicket deletes the ticket's state, and expects the deletion to be acknowledged with quorum.
+func (w *simCluster) cleanUpTicket(n *node) {
+	w.t.Helper()
+	n.asked[n.next+1] = "cleanup"
+	w.request(n, cib.Request{Op: cib.OpDelete, Section: "status", Data: []byte(`<ticket_state id="main"/>`)})
+	w.drain()
+	if !w.safe["cleanup"] {
+		w.t.Fatal("the deletion was not acknowledged with quorum")
+	}
+}
+
+// The cibd of node 1 is the last to die. The other two return without a status section, form a
+// majority, and acknowledge the ticket's deletion. They die again, and all three start together.
+func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	holder, others := w.nodes[0], w.nodes[1:]
+	w.setTicket(holder, true)
+	w.drain()
+	for _, n := range others {
+		w.kill(n)
+	}
+	w.drain()
+	snapshot := holder.core.Snapshot().Encode()
+	w.kill(holder)
+	for _, n := range others {
+		w.start(n)
+	}
+	w.drain()
+	w.cleanUpTicket(others[0])
+	for _, n := range others {
+		w.kill(n)
+	}
+	for _, n := range others {
+		w.start(n)
+	}
+	w.start(holder)
+	holder.core = Start(Config{
+		Root: document.Clone(holder.disk), Mark: holder.mark, Seed: "restart", Snapshot: snapshot, SnapshotAge: 30 * time.Second,
+	})
+	w.drain()
+	wantDropped(t, holder, true, outdatedStatus)
+}
