@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -89,16 +90,15 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	if up.Utilization {
 		place.Scope = attrs.ScopeUtilization
 	}
-	if up.Pattern {
-		// The pattern is matched against the local copy, so wait until that copy is up to date.
-		if _, err := e.Do(ctx, cib.Request{Op: cib.OpSync, Client: "attrd"}); err != nil {
-			return err
-		}
-	} else if up.Delete && up.Name != "" {
+	if up.Delete && !up.Pattern && up.Name != "" {
 		req := place.Deletion()
 		req.User, req.Groups, req.Client, req.ID = up.User, up.Groups, "attrd", up.ID
 		_, err := e.Do(ctx, req)
 		return err
+	}
+	// The names and IDs of the nvpairs come from the local copy, so wait until that copy is up to date.
+	if _, err := e.Do(ctx, cib.Request{Op: cib.OpSync, Client: "attrd"}); err != nil {
+		return notAttempted(err)
 	}
 	root, names := e.current.Load().root, []string{up.Name}
 	if up.Pattern {
@@ -127,6 +127,17 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	}
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
+	return err
+}
+
+// notAttempted converts the error of a cib_sync request into that of the update that waited for it.
+func notAttempted(err error) error {
+	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
+		return &cib.Error{
+			Code: failed.Code, Op: cib.OpModify, What: cib.OutcomeLater,
+			Msg: "Nothing was changed, because this node's CIB may be outdated or could not be stored",
+		}
+	}
 	return err
 }
 

@@ -131,6 +131,7 @@ func TestCommandsDoNotRelyOnOutdatedCopy(t *testing.T) {
 		{"crm -F configure set db.target-role Stopped", "", role("r", "Stopped"), role("r", "Started"), "Started"},
 		{"crm -F -f -", "configure\nshow\nproperty maintenance-mode=true\ncommit\n", maintenance("true"), maintenance("false"), `"false"`},
 		{"crm_resource -r db --meta -p target-role -v Stopped", "", role("old", "Started"), role("r", "Started"), "Started"},
+		{"crm_attribute -n maintenance-mode -v true", "", "", maintenance("false"), `"false"`},
 		{"cibadmin --patch -p", stop, role("r", "Stopped"), role("r", "Started"), "Started"},
 		{"stonith_admin --deregister-level node1 --index 1", "", "", level, "ipmi"},
 		{"crm_ticket -t main --cleanup --force", "", "", ticket(`granted="true"`), "granted"},

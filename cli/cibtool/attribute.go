@@ -177,7 +177,8 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return operationError("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
-	if f.pattern != "" && f.scope != "status" && (f.remove || f.isUpdate()) {
+	// An update takes the ID of its nvpair from the local copy, and a pattern is matched against it.
+	if f.scope != "status" && (f.isUpdate() || f.remove && f.pattern != "") {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
 		}

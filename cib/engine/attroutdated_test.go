@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/cibtest"
+	"github.com/quorate/quorate/messaging"
+)
+
+// The cibd of node 1 starts first, in a ring that has quorum. Its copy may lack an nvpair that
+// the other nodes have, so it must not choose an ID for that nvpair.
+func TestPermanentAttributeIsNotUpdatedFromOutdatedCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net := cibtest.NewNet()
+		dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+		open := func(i int) *Engine {
+			e := start(t, net.Bus(messaging.NodeID(i+1), fmt.Sprint("node", i+1)), dirs[i], nil)
+			synctest.Wait()
+			return e
+		}
+		for _, e := range []*Engine{open(0), open(1), open(2)} {
+			_ = e.Close()
+		}
+		outdated := open(0)
+		before := text(t, outdated)
+		err := outdated.SetAttr(t.Context(), cib.AttrUpdate{Node: "node1", Name: "standby", Value: "on", Permanent: true})
+		if cib.OutcomeOf(err) != cib.OutcomeLater || text(t, outdated) != before {
+			t.Errorf("the update was attempted: %v", err)
+		}
+	})
+}
