@@ -418,6 +418,9 @@ func (w *writer) patch() error {
 	if w.data == nil {
 		return w.refuse(cib.CodeSoftware, msgInvalid+": the request has no patchset")
 	}
+	if !w.meta.OlderRelease && patch.CheckEpochs(w.root, w.data) != nil {
+		return w.refuse(cib.CodeOld, msgOld)
+	}
 	next, err := patch.Apply(document.Clone(w.root), w.data)
 	switch {
 	case err == nil:

@@ -32,6 +32,9 @@ type Meta struct {
 	// sending node has already checked them. The flag is used while some nodes run an older release
 	// that does not check ACLs when it applies a write.
 	Decided bool
+	// OlderRelease is set while a replica runs a release that lacks patch.CheckEpochs. All
+	// replicas then skip that check, because they must decide alike.
+	OlderRelease bool `codec:"-"`
 }
 
 // WrittenLayout is the time.Format layout of cib-last-written.

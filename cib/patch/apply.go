@@ -98,6 +98,16 @@ func checkVersion(root, diff *etree.Element) error {
 	return nil
 }
 
+// CheckEpochs returns [ErrOld] if [IgnoreStatusVersion] has tied a patchset to another configuration
+// than that of root.
+func CheckEpochs(root, diff *etree.Element) error {
+	wantAdmin, wantEpoch, _, ok := version(diff, "epochs")
+	if admin, epoch, _ := document.Versions(root); ok && (admin != wantAdmin || epoch != wantEpoch) {
+		return fmt.Errorf("%w: it starts from %d.%d, the document is %d.%d", ErrOld, wantAdmin, wantEpoch, admin, epoch)
+	}
+	return nil
+}
+
 func applyChange(root, change *etree.Element) (*etree.Element, error) {
 	op, path := document.Get(change, "operation"), document.Get(change, "path")
 	position := -1

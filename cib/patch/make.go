@@ -55,6 +55,17 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
+// IgnoreStatusVersion replaces the versions of a patchset with the epochs of the given document. The
+// patchset then applies while that document's configuration is current, however the status changes.
+// [Apply] does not check those epochs, and neither do older releases; see [CheckEpochs].
+func IgnoreStatusVersion(diff, root *etree.Element) {
+	WithoutVersions(diff)
+	admin, epoch, _ := document.Versions(root)
+	version := document.New("version")
+	document.Add(version, "epochs", "admin_epoch", strconv.FormatUint(admin, 10), "epoch", strconv.FormatUint(epoch, 10))
+	diff.InsertChildAt(0, version)
+}
+
 func (m *diffBuilder) addVersion(parent *etree.Element, tag string, root *etree.Element) {
 	admin, epoch, updates := document.Versions(root)
 	m.pool.add(parent, tag,

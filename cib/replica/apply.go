@@ -159,6 +159,7 @@ func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, eff
 	switch m.Kind {
 	case kindWrite:
 		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < versionACLChecks
+		m.Meta.OlderRelease = !c.hasTerms()
 		return c.executeWrite(from, m)
 	case kindAttr:
 		if c.negotiated.version >= versionACLChecks {

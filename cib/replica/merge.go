@@ -119,15 +119,18 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 }
 
 // setMergedVersion sets the version of a merged document, so that two different documents never
-// have the same version. If the merge discarded a document with a higher version, the new version
-// is higher still.
+// have the same version. If the merge discarded a document with a higher version, or with other
+// changes under the same epoch, the new epoch is higher still.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {
 		version.NumUpdates++
 	}
-	highest := version
+	highest, epochTaken := version, false
 	for _, st := range c.sync.states {
+		if c.hasTerms() && compareEpochs(st.Version, version) == 0 && !c.record.contains(st.Record.Last) {
+			epochTaken = true
+		}
 		if st.Version.Compare(highest) > 0 {
 			highest = st.Version
 		}
@@ -135,7 +138,7 @@ func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 			version.NumUpdates = max(version.NumUpdates, st.ResumedAt.NumUpdates+1)
 		}
 	}
-	if highest.Compare(version) > 0 {
+	if epochTaken || highest.Compare(version) > 0 {
 		version.AdminEpoch, version.Epoch, version.NumUpdates = highest.AdminEpoch, highest.Epoch+1, 0
 	}
 	if changed || version != operation.VersionOf(root) {

@@ -52,13 +52,16 @@ type chunkCollector struct {
 func (c *Core) beginSync(tag string, sameGroup bool) {
 	// An earlier synchronization may have been interrupted while it was holding writes.
 	// New members have not seen those writes, so all members drop them, and the original
-	// senders send them again.
+	// senders send them again. A write whose client has given up is not sent again, because
+	// it could overtake that client's later writes.
 	again := []*pendingWrite{}
 	for _, h := range c.sync.held {
-		if h.from == c.self {
-			if o := c.ops[h.m.Seq]; o != nil {
-				again = append(again, o)
-			}
+		switch o := c.ops[h.m.Seq]; {
+		case h.from != c.self || o == nil:
+		case o.updates == nil && c.byID[o.id] != o.seq:
+			c.finish(o)
+		default:
+			again = append(again, o)
 		}
 	}
 	st := c.makeStatement(sameGroup)

@@ -221,9 +221,12 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 		return errConcurrentChange
 	}
 	// The patch was rejected only because the status section has changed. On a busy cluster that
-	// happens all the time, so resend the patch without the version check.
-	patch.WithoutVersions(diff)
-	return sh.sendPatch(ctx, diff)
+	// happens all the time, so resend the patch with a check of the configuration alone.
+	patch.IgnoreStatusVersion(diff, newer)
+	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
+		return err
+	}
+	return errConcurrentChange
 }
 
 func (sh *shell) sendPatch(ctx context.Context, diff *etree.Element) error {

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/messaging/protocol"
+)
+
+// Both sides of a split make one change. Clients compare versions to detect a concurrent change,
+// so the discarded configuration must not have the epoch of the merged one.
+func TestDiscardedConfigurationHasAnotherEpoch(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	loser := w.nodes[2]
+	w.isolate(loser)
+	w.drain()
+	w.commit(loser, 1)
+	w.commit(w.nodes[0], 1)
+	before := operation.VersionOf(loser.core.Root())
+	w.healAndDrain()
+	if after := operation.VersionOf(loser.core.Root()); compareEpochs(after, before) <= 0 {
+		t.Errorf("the configuration was replaced, and its version went from %v to %v", before, after)
+	}
+}
+
+// A joining replica hangs, so the synchronization holds a grant until its client gives up. A
+// revocation on another node follows. The grant must not be sent again behind that revocation.
+func TestAbandonedGrantDoesNotOvertakeRevocation(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	revoker, granter, hanging := w.nodes[0], w.nodes[1], w.nodes[2]
+	w.kill(hanging)
+	w.drain()
+	w.start(hanging)
+	hanging.inbox, hanging.paused = nil, true
+	run := func() {
+		for range 10 {
+			for _, n := range w.nodes[:2] {
+				w.run(n, -1)
+				w.deliverNext(n)
+			}
+		}
+	}
+	run()
+	w.setTicket(granter, true)
+	run()
+	w.handle(granter, &GiveUp{ID: granter.next})
+	revoker.asked[revoker.next+1] = "revocation"
+	w.setTicket(revoker, false)
+	run()
+	w.kill(hanging)
+	w.drain()
+	if !w.acked["revocation"] || isGranted(revoker.core) {
+		t.Errorf("revocation acknowledged: %t, granted: %t", w.acked["revocation"], isGranted(revoker.core))
+	}
+}
+
+// A release without terms ignores the epochs in a patchset, so all members of its group must.
+func TestEpochsOfPatchsetAreCheckedByAllOrNone(t *testing.T) {
+	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
+		w := newRunningCluster(t, 2, releases)
+		n := w.nodes[0]
+		read := n.core.Root()
+		next := document.Clone(read)
+		document.Add(document.Section(next, "resources"), "primitive", "id", "patched", "class", "lsb", "type", "x")
+		diff := patch.Make(read, next)
+		patch.IgnoreStatusVersion(diff, read)
+		w.commit(n, 1)
+		w.request(n, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+		w.drain()
+		if applied := has(n.core.Root(), "patched"); applied != (releases != nil) {
+			t.Errorf("releases %v: applied is %t", releases, applied)
+		}
+	}
+}
