@@ -279,8 +279,8 @@ func (b *builder) checkQuorum() {
 // checkVotes reports conflicting vote options.
 func (b *builder) checkVotes() {
 	c, q := b.cfg, &b.cfg.Quorum
-	nodes, sum := c.countVotes()
-	if q.LastManStanding && sum != nodes {
+	nodes, _ := c.countVotes()
+	if q.LastManStanding && !c.isLastManStanding() {
 		b.warn(cmp.Or(q.lines["last_man_standing"], 1), "last_man_standing is disabled because it requires all nodes to have one vote")
 	}
 	if q.TwoNode && nodes > 2 {

@@ -6,6 +6,7 @@ package conf
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/messaging"
@@ -21,7 +22,7 @@ func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 		ExpectedVotes:   c.ExpectedVotes(),
 		TwoNode:         c.isTwoNode(),
 		AutoTieBreaker:  q.AutoTieBreaker,
-		LastManStanding: q.LastManStanding, Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
+		LastManStanding: c.isLastManStanding(), Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
 		WaitForAll: c.waitsForAll(), Tracking: q.ExpectedTracking,
 	}
 	for _, n := range c.Nodes {
@@ -54,6 +55,11 @@ func (c *Config) isTwoNode() bool {
 	return c.Quorum.TwoNode && len(c.Nodes) <= 2
 }
 
+// isLastManStanding reports whether last_man_standing is set and every node has exactly one vote.
+func (c *Config) isLastManStanding() bool {
+	return c.Quorum.LastManStanding && !slices.ContainsFunc(c.Nodes, func(n NodeConf) bool { return n.Votes != 1 })
+}
+
 // waitsForAll reports whether wait_for_all is set or implied by another option. Unlike in corosync,
 // last_man_standing implies wait_for_all. The reason is that last_man_standing lowers the expected
 // votes, and a node forgets that change when it restarts.
@@ -61,15 +67,14 @@ func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1
 	}
-	nodes, sum := c.countVotes()
-	return c.isTwoNode() || c.Quorum.LastManStanding && nodes == sum
+	return c.isTwoNode() || c.isLastManStanding()
 }
 
 // warnOfSecondQuorum warns about settings that allow two quorate partitions. It does not warn about
 // two_node, because that option allows two quorate partitions by design.
 func (b *builder) warnOfSecondQuorum() {
 	c, q := b.cfg, &b.cfg.Quorum
-	nodes, sum := c.countVotes()
+	_, sum := c.countVotes()
 	all := sum + c.DeviceVotes()
 	tooLow := 2*(c.ExpectedVotes()/2+1) <= all || (q.LastManStanding || q.AutoTieBreaker) && c.ExpectedVotes() < all
 	const restarted = "nodes that have restarted can form a second quorum; set wait_for_all: 1"
@@ -77,7 +82,7 @@ func (b *builder) warnOfSecondQuorum() {
 		on        bool
 		key, text string
 	}{
-		{q.LastManStanding && nodes == sum && !c.waitsForAll(), "last_man_standing", "without wait_for_all, " + restarted},
+		{c.isLastManStanding() && !c.waitsForAll(), "last_man_standing", "without wait_for_all, " + restarted},
 		{q.AllowDownscale && !c.waitsForAll(), "allow_downscale", "without wait_for_all, " + restarted},
 		{
 			q.Device.Model != "" && q.Device.MasterWins, "device.master_wins",

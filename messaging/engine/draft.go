@@ -214,6 +214,8 @@ func (e *Engine) applyDraft(d *Draft) error {
 	}
 	if c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes {
 		e.warnIfAbsentNodesCountDifferently("expected_votes")
+	} else if c.Device.Key != old.Device.Key {
+		e.warnIfAbsentNodesCountDifferently("device")
 	}
 	return nil
 }

@@ -121,6 +121,8 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
+	// New votes can rule out last_man_standing. Nodes that restart then no longer wait for all nodes.
+	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)

@@ -1,0 +1,114 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conf"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/quorum"
+)
+
+// useLastManStanding configures last_man_standing in a cluster where node i+1 has the votes at index i.
+func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
+	t.Helper()
+	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nprovider: corosync_votequorum\nlast_man_standing: 1\n}\nnodelist {\n"
+	c.Nodes = append([]engine.Node(nil), c.Nodes...)
+	for i, v := range votes {
+		text += fmt.Sprintf("node {\nnodeid: %d\nring0_addr: 192.0.2.%[1]d\nquorum_votes: %d\n}\n", i+1, v)
+		c.Nodes[i].Votes = v
+	}
+	file, err := conf.Read("corosync.conf", []byte(text+"}\n"))
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	c.Quorum = file.Voting(c.Self)
+}
+
+// With uneven votes, the parser says that last_man_standing is disabled, and does not enable
+// wait_for_all. The cluster must not shrink then, because restarted nodes would form a second quorum.
+func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
+	for name, tc := range map[string]struct {
+		first, reloaded []uint32
+		running         messaging.NodeID
+	}{
+		"node without a vote":        {first: []uint32{1, 1, 1, 1, 1, 0}, running: 6},
+		"absent node with two votes": {first: []uint32{1, 1, 1, 1, 1, 1, 2}, running: 6},
+		"reload":                     {first: []uint32{1, 1, 1, 1, 1, 1}, reloaded: []uint32{1, 1, 1, 1, 1, 0}, running: 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, votes := conformance.NewLab(t, len(tc.first)), tc.first
+				l.Tune = func(c *engine.Config) {
+					useLastManStanding(t, c, votes...)
+					onReload(c, func(next *engine.Config) { useLastManStanding(t, next, tc.reloaded...) })
+				}
+				t.Cleanup(l.StopAll)
+				for id := range tc.running {
+					l.Start(id + 1)
+				}
+				time.Sleep(10 * time.Second)
+				if tc.reloaded != nil {
+					votes = tc.reloaded
+					if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
+						t.Fatal(err)
+					}
+				}
+				for id := tc.running; id > 2; id-- {
+					l.Stop(id)
+					time.Sleep(2 * quorum.DefaultWindow)
+				}
+				others := side{3, 4, 5, 6, 7}[:len(votes)-2]
+				splitInto(l, side{1, 2}, others)
+				for _, id := range others {
+					l.Start(id)
+				}
+				requireOneQuorateSide(t, l, side{1, 2}, others)
+			})
+		})
+	}
+}
+
+// A logSearch is a log destination that notes whether a text has been written.
+type logSearch struct {
+	text  string
+	found atomic.Bool
+}
+
+func (s *logSearch) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), s.text) {
+		s.found.Store(true)
+	}
+	return len(line), nil
+}
+
+// An absent node still uses the old device, which no longer hears from the other nodes.
+func TestReplacingTheDeviceWhileANodeIsAbsentDrawsAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := &logSearch{text: "second quorate partition"}
+		l := votingLab(t, 2, lmsDevice, func(c *engine.Config) {
+			c.Log = slog.New(slog.NewTextHandler(log, nil))
+			c.Device.Arbiter, c.Device.Key = &scriptedArbiter{}, "old"
+			onReload(c, func(next *engine.Config) { next.Device.Arbiter, next.Device.Key = &scriptedArbiter{}, "new" })
+		})
+		l.Stop(2)
+		time.Sleep(5 * time.Second)
+		if _, err := l.Nodes[1].Bus.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if !log.found.Load() {
+			t.Error("the log has no warning")
+		}
+	})
+}
