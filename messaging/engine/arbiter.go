@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"time"
 
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/quorum"
@@ -78,10 +79,7 @@ func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 		return
 	}
 	a := &e.arbitration
-	if a.device != nil {
-		a.device.Stop()
-	}
-	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.onDeviceTimeout) })
+	e.expectVoteWithin(e.cfg.Device.Timeout)
 	if !cast {
 		e.denyPreviousView()
 	}
@@ -93,6 +91,15 @@ func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 		return
 	}
 	e.handleQuorumActions(e.votes.Poll(cast))
+}
+
+// expectVoteWithin restarts the timer that withdraws the vote of a silent quorum device.
+func (e *Engine) expectVoteWithin(limit time.Duration) {
+	a := &e.arbitration
+	if a.device != nil {
+		a.device.Stop()
+	}
+	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
 // denyPreviousView marks the previous ring's quorum view as inquorate. That view is still the

@@ -111,6 +111,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.holding = true
 	e.notifyArbiter()
 	if a.needsDevice {
+		// A device is silent until it has decided. The usual timeout would end the quorum of the previous
+		// view before that.
+		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 		if a.syncTimer != nil {
 			a.syncTimer.Stop()
 		}

@@ -129,6 +129,7 @@ type Core struct {
 	out   []Action
 
 	ring    Ring
+	ringAt  time.Duration // when the ring was reported
 	known   bool
 	decided bool
 	cast    bool
@@ -145,6 +146,7 @@ type Core struct {
 
 	// The state of this node's leadership.
 	leading bool
+	chosen  Ring          // the ring that gets the vote; it may be a ring that this node has left
 	until   time.Duration // when the lease expires
 	claimed uint64        // Seq of the pending claim, or 0
 	claimAt time.Duration // start of the claim's write
@@ -189,6 +191,7 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	case *Ring:
 		if !c.known || ev.Rep != c.ring.Rep || ev.Seq != c.ring.Seq {
 			c.ring, c.known, c.decided, c.cast = *ev, true, false, false
+			c.ringAt = now
 		}
 	case *Checked:
 		c.pass = ev.Pass
@@ -359,15 +362,19 @@ func (c *Core) updateLeadership(started time.Duration) {
 	case started-c.leader.since >= c.cfg.takeoverDelay() && c.shouldLead():
 		r := c.nextRecord(kindLeader)
 		r.Term = c.term + 1
-		c.claimed, c.verify = r.Seq, 0
+		c.claimed, c.verify, c.chosen = r.Seq, 0, c.ring
 		c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster), claim: true})
 	}
 }
 
 // renew rewrites the leader block to extend the lease.
 func (c *Core) renew() {
+	if !c.mayBeOutnumberedSoon() {
+		c.chosen = c.ring
+	}
 	r := c.nextRecord(kindLeader)
 	r.Term, r.Lead = c.term, true
+	r.RingRep, r.RingSeq, r.Members = c.chosen.Rep, c.chosen.Seq, c.toBitmap(c.chosen.Members)
 	for i := range c.slots {
 		if i != c.index && !c.isSlotFresh(i) {
 			r.Evicted.set(i)
@@ -400,6 +407,32 @@ func (c *Core) isOutnumbered() bool {
 	for i := range c.slots {
 		r := &c.slots[i].rec
 		if !own.has(i) && c.isSlotFresh(i) && r.Pass && !r.Members.has(c.index) && r.Members.count() > own.count() {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeOutnumberedSoon reports whether nodes that have not noticed the split yet could form a larger
+// partition than this node's. A leader that used the vote now could fence those nodes, and they would
+// lose quorum, just before the leader resigns. The wait ends in time for a vote within [Config.Failover].
+func (c *Core) mayBeOutnumberedSoon() bool {
+	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
+		return false
+	}
+	own := c.toBitmap(c.ring.Members)
+	for i := range c.slots {
+		r := &c.slots[i].rec
+		if own.has(i) || !c.isSlotFresh(i) || !r.Pass {
+			continue
+		}
+		others := 0
+		for j := range c.ids {
+			if r.Members.has(j) && !own.has(j) {
+				others++
+			}
+		}
+		if others > own.count() {
 			return true
 		}
 	}
@@ -450,7 +483,7 @@ func (c *Core) onWriteDone(ev *Wrote) {
 // decideVote grants this node the disk's vote if the leader is in the same ring as this node.
 func (c *Core) decideVote() {
 	if c.leading {
-		if c.now < c.until {
+		if c.now < c.until && c.chosen.Rep == c.ring.Rep && c.chosen.Seq == c.ring.Seq {
 			c.vote(true)
 		}
 		return
@@ -468,8 +501,10 @@ func (c *Core) decideVote() {
 	if c.evicted && !was {
 		c.emit(&Notice{Warn: true, Text: "evicted by the leader of the disk", Args: []any{"node", l.rec.Node}})
 	}
+	// A leader that has just merged with this node has not refused it the vote.
+	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
-	case c.evicted || !l.rec.Members.has(c.index):
+	case c.evicted || !l.rec.Members.has(c.index) && !merging:
 		c.vote(false)
 	case l.rec.RingRep == c.ring.Rep && l.rec.RingSeq == c.ring.Seq:
 		c.vote(true)

@@ -30,6 +30,7 @@
 // vote. Every node other than the leader notices such a failure within 2D.
 //
 // A leader steps down if its heuristics fail or if the disk shows a larger partition
-// than its own. The leader also lists the nodes that have stopped writing their slots.
+// than its own. After a split, it gives no vote to its new ring while the other nodes may
+// still form a larger partition. The leader also lists the nodes that have stopped writing their slots.
 // They are evicted and have no vote until the leader sees them write again.
 package disk

@@ -1,0 +1,177 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/conformance"
+	"github.com/quorate/quorate/messaging/engine"
+	"github.com/quorate/quorate/messaging/qdevice/disk"
+	"github.com/quorate/quorate/messaging/qdevice/disk/file"
+	"github.com/quorate/quorate/messaging/qdevice/heuristics"
+)
+
+// A memoryDisk is a fake quorum disk that all nodes share.
+type memoryDisk struct {
+	mu   sync.Mutex
+	data []byte
+}
+
+func (d *memoryDisk) Close() error { return nil }
+
+func (d *memoryDisk) Read(into []byte) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	copy(into, d.data)
+	return nil
+}
+
+func (d *memoryDisk) Write(block int, data []byte) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	copy(d.data[block*disk.BlockSize:], data)
+	return nil
+}
+
+// diskLab starts three nodes with a quorum disk that has two votes. Node 1 is the disk's leader.
+// Each node reads the disk later than the node before it, by the given lag.
+func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
+	t.Helper()
+	shared := &memoryDisk{data: make([]byte, disk.Used(3)*disk.BlockSize)}
+	l := votingLab(t, 3, "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}", func(c *engine.Config) {
+		core := disk.Config{Node: uint32(c.Self), Cluster: "lab", Boot: 1, Interval: disk.DefaultInterval, Misses: disk.DefaultMisses}
+		for _, n := range c.Nodes {
+			core.Nodes = append(core.Nodes, uint32(n.ID))
+		}
+		device, err := file.New(file.Config{
+			Core: core, Timeout: c.Device.Timeout, Checks: &heuristics.Runner{}, Clock: c.Clock, Log: slog.New(slog.DiscardHandler),
+			Open: func() (file.Store, error) {
+				time.Sleep(time.Duration(core.Node) * lag)
+				return shared, nil
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Device.Arbiter = device
+	})
+	time.Sleep(10 * time.Second)
+	return l
+}
+
+// atEachPhase runs a scenario with several delays that are spread over a period.
+func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
+	for i := range time.Duration(5) {
+		delay := period * i / 5
+		t.Run(fmt.Sprint(delay), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, delay) }) })
+	}
+}
+
+// watchFor returns a flag that is set once a node publishes a view with the given number of
+// members and the given quorum. A size of 0 matches every view.
+func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, quorate bool) *atomic.Bool {
+	t.Helper()
+	w, err := l.Nodes[id].Bus.WatchQuorum(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var seen atomic.Bool
+	go func() {
+		for {
+			v, err := w.Next(t.Context())
+			if err != nil {
+				return
+			}
+			members := 0
+			for _, n := range v.Nodes {
+				if n.Member {
+					members++
+				}
+			}
+			if v.Quorate == quorate && (size == 0 || members == size) {
+				seen.Store(true)
+			}
+		}
+	}()
+	return &seen
+}
+
+// The disk's leader loses its network. It must not use the vote that it is about to give up,
+// because it would fence the majority, and the majority would stop its resources.
+func TestIsolatedDiskLeaderDoesNotTakeQuorumFromTheMajority(t *testing.T) {
+	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
+		l := diskLab(t, 100*time.Millisecond)
+		time.Sleep(delay)
+		won, lost2, lost3 := watchFor(t, l, 1, 1, true), watchFor(t, l, 2, 0, false), watchFor(t, l, 3, 0, false)
+		splitInto(l, side{1}, side{2, 3})
+		requireOneQuorateSide(t, l, side{1}, side{2, 3})
+		if won.Load() {
+			t.Error("node 1 had quorum by itself")
+		}
+		if lost2.Load() || lost3.Load() {
+			t.Error("the majority lost quorum")
+		}
+	})
+}
+
+func TestDiskLeaderKeepsQuorumWhenAllOtherNodesFail(t *testing.T) {
+	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
+		for _, stopped := range []bool{true, false} {
+			l := diskLab(t, 100*time.Millisecond)
+			time.Sleep(delay)
+			lost := watchFor(t, l, 1, 0, false)
+			splitInto(l, side{1}, side{2}, side{3})
+			if stopped {
+				l.Stop(2)
+				l.Stop(3)
+			}
+			requireOneQuorateSide(t, l, side{1})
+			if lost.Load() {
+				t.Errorf("node 1 lost quorum (other nodes stopped: %v)", stopped)
+			}
+			l.StopAll()
+		}
+	})
+}
+
+// Nodes 1 and 2 depend on the disk's vote, and then the leader stops. The takeover can outlast
+// device.timeout, which counts from the last renewal of the vote.
+func TestQuorumThatDependsOnTheDiskSurvivesATakeover(t *testing.T) {
+	atEachPhase(t, 5*time.Second, func(t *testing.T, delay time.Duration) {
+		l := diskLab(t, 400*time.Millisecond)
+		l.Stop(3)
+		time.Sleep(10700*time.Millisecond + delay)
+		lost := watchFor(t, l, 2, 0, false)
+		l.Stop(1)
+		requireOneQuorateSide(t, l, side{2})
+		if lost.Load() {
+			t.Error("node 2 lost quorum")
+		}
+	})
+}
+
+// If the returning node became the DC without quorum, it would stop the resources of the leader.
+func TestNodeThatRejoinsTheDiskLeaderSharesItsQuorum(t *testing.T) {
+	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
+		l := diskLab(t, 400*time.Millisecond)
+		l.Stop(3)
+		time.Sleep(10 * time.Second)
+		splitInto(l, side{1}, side{2})
+		time.Sleep(20*time.Second + delay)
+		lacked := watchFor(t, l, 2, 2, false)
+		splitInto(l, side{1, 2})
+		requireOneQuorateSide(t, l, side{1, 2})
+		if lacked.Load() {
+			t.Error("node 2 had no quorum in the ring of the leader")
+		}
+	})
+}
