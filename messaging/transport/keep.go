@@ -8,10 +8,8 @@ import (
 	"net/netip"
 	"os"
 	"strings"
-	"sync"
 
-	"github.com/coreos/go-systemd/v22/activation"
-	"golang.org/x/sys/unix"
+	"github.com/quorate/quorate/internal/fdstore"
 )
 
 // This file keeps the ring's ports open while systemd restarts a daemon that has crashed.
@@ -38,13 +36,11 @@ func (s *socket) setKept(keep bool) (err error) {
 	case keep == s.kept:
 		return nil
 	case keep:
-		// Without FDPOLL=0, systemd would drop the socket at the first ICMP error.
-		state := "FDSTORE=1\nFDPOLL=0\nFDNAME=" + storedName(s.cfg.Bind)
 		var sendErr error
-		err = s.raw.Control(func(fd uintptr) { sendErr = notifySystemd(state, unix.UnixRights(int(fd))) })
+		err = s.raw.Control(func(fd uintptr) { sendErr = fdstore.Keep(storedName(s.cfg.Bind), fd) })
 		err = errors.Join(err, sendErr)
 	default:
-		err = removeStored(storedName(s.cfg.Bind))
+		err = fdstore.Remove(storedName(s.cfg.Bind))
 	}
 	if err == nil {
 		s.kept = keep
@@ -55,39 +51,11 @@ func (s *socket) setKept(keep bool) (err error) {
 // storedName returns the name of a socket in systemd's store, which does not allow colons.
 func storedName(at netip.AddrPort) string { return strings.ReplaceAll(at.String(), ":", "_") }
 
-func removeStored(name string) error { return notifySystemd("FDSTOREREMOVE=1\nFDNAME="+name, nil) }
-
-// notifySystemd sends a notification with optional file descriptors. The go-systemd library
-// cannot send those. The call never blocks, because it runs on the goroutine of the ring.
-func notifySystemd(state string, rights []byte) error {
-	path := os.Getenv("NOTIFY_SOCKET")
-	if path == "" {
-		return nil
-	}
-	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	err = unix.Sendmsg(fd, []byte(state), rights, &unix.SockaddrUnix{Name: path}, unix.MSG_DONTWAIT)
-	return errors.Join(err, unix.Close(fd))
-}
-
 // inheritedSockets holds the sockets that systemd has kept for this process, by their stored names.
 type inheritedSockets map[string]*os.File
 
 // inherit returns the sockets of the previous process. Only the first call finds any.
-func inherit() inheritedSockets {
-	inheritMu.Lock()
-	defer inheritMu.Unlock()
-	files := inheritedSockets{}
-	for _, f := range activation.Files(true) {
-		files[f.Name()] = f
-	}
-	return files
-}
-
-// inheritMu ensures that only one caller takes the inherited file descriptors.
-var inheritMu sync.Mutex
+func inherit() inheritedSockets { return fdstore.Inherit() }
 
 // take returns the inherited socket that is bound to an address, or nil if there is none.
 func (in inheritedSockets) take(at netip.AddrPort) *os.File {
@@ -100,7 +68,7 @@ func (in inheritedSockets) take(at netip.AddrPort) *os.File {
 func (in inheritedSockets) release() error {
 	var errs []error
 	for name, f := range in {
-		errs = append(errs, removeStored(name), f.Close())
+		errs = append(errs, fdstore.Remove(name), f.Close())
 	}
 	clear(in)
 	return errors.Join(errs...)
