@@ -47,20 +47,23 @@ type savedState struct {
 // the controller rely on that watchdog. A Guard is safe for concurrent use.
 type Guard struct {
 	Paths paths.Tree
-	Clock clock.Clock
+	Clock clock.Clock // must have the same origin in all executors of one boot
 	Log   *slog.Logger
 	// Watchdog and End are normally [Watchdog.Feed] and [Watchdog.End].
 	Watchdog func(timeout time.Duration) (string, error)
 	End      func(sbd.Message) error
+	// Close is normally [Watchdog.Close], and may be nil.
+	Close func(left time.Duration) error
 
 	mu           sync.Mutex
-	claims       claims       // guarded by mu
-	name         string       // guarded by mu; name of the watchdog
-	watcher      *sbd.Watcher // guarded by mu; nil unless disks are being monitored
-	settings     sbd.Settings // guarded by mu
-	reliedOn     bool         // guarded by mu; stateFile exists
-	unchecked    []string     // guarded by mu; the unchecked disks that stateFile lists
-	loggedFaults string       // guarded by mu; the faults that were last logged
+	claims       claims        // guarded by mu
+	deadline     time.Duration // guarded by mu; when the watchdog is due, or 0
+	name         string        // guarded by mu; name of the watchdog
+	watcher      *sbd.Watcher  // guarded by mu; nil unless disks are being monitored
+	settings     sbd.Settings  // guarded by mu
+	reliedOn     bool          // guarded by mu; stateFile exists
+	unchecked    []string      // guarded by mu; the unchecked disks that stateFile lists
+	loggedFaults string        // guarded by mu; the faults that were last logged
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -86,6 +89,11 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) (err error) {
 	g.claims[who] = claim{timeout, now + timeout}
 	if timeout, ok := g.claims.timeoutToFeed(now); ok {
 		g.name, err = g.Watchdog(timeout)
+		if err != nil || timeout == 0 {
+			g.setDeadlineLocked(0) // A device that refuses a timeout is disarmed.
+		} else {
+			g.setDeadlineLocked(now + timeout)
+		}
 	}
 	return err
 }
@@ -131,9 +139,24 @@ func (g *Guard) saveLocked() error {
 // the node may run resources. While it blocks, it periodically tells the callback what it is
 // waiting for.
 //
+// Watch also enforces the watchdog deadline of the previous executor, even if there are no disks.
+//
 // The returned function stops the monitoring. The watchdog then stays armed, unless the
 // controller has left the cluster.
 func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
+	exit := g.inheritDeadline()
+	unwatch, err := g.watchDisks(ctx, v, waiting)
+	if err != nil {
+		exit()
+		return func() {}, err
+	}
+	return func() {
+		unwatch()
+		exit()
+	}, nil
+}
+
+func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
 	s, err := g.createWatcher(v)
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err

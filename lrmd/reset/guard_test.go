@@ -26,6 +26,7 @@ type machine struct {
 	*Guard
 	t     *testing.T
 	tree  paths.Tree
+	boot  clock.Clock
 	stop  func()
 	timer *time.Timer
 	ended atomic.Value
@@ -36,7 +37,7 @@ type machine struct {
 func onMachine(t *testing.T, test func(m *machine)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		m := &machine{t: t, tree: paths.Tree{Root: t.TempDir()}}
+		m := &machine{t: t, tree: paths.Tree{Root: t.TempDir()}, boot: clock.Runtime()}
 		m.timer = time.AfterFunc(time.Hour, func() { m.ended.CompareAndSwap(nil, "watchdog") })
 		m.must(os.Mkdir(m.tree.Abs("/run"), 0o700), os.WriteFile(m.disk(), make([]byte, 1<<20), 0o600), disks.Create(m.disk(), sbd.DefaultTimeouts(), false), m.start())
 		defer func() { m.stop() }()
@@ -55,7 +56,7 @@ func (m *machine) must(errs ...error) {
 
 func (m *machine) start() error {
 	m.Guard = &Guard{
-		Paths: m.tree, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
+		Paths: m.tree, Clock: m.boot, Log: slog.New(slog.DiscardHandler),
 		Watchdog: func(timeout time.Duration) (string, error) {
 			if m.timer.Stop(); timeout > 0 {
 				m.timer.Reset(timeout)

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"sync"
 	"time"
@@ -15,14 +16,22 @@ import (
 
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/fdstore"
 )
 
 // Software is the device name that selects a timer in this process instead of a kernel
 // watchdog.
 const Software = "software"
 
-// disableCard is the kernel's WDIOS_DISABLECARD.
-const disableCard = 1
+// These are the kernel's WDIOS_DISABLECARD and WDIOS_ENABLECARD.
+const (
+	disableCard = 1
+	enableCard  = 2
+)
+
+// storedName is the name of the device in systemd's file descriptor store. An armed device is kept
+// there, because Linux restarts or even stops the countdown when the device is closed.
+const storedName = "watchdog"
 
 var errNoWayOut = errors.New("the watchdog cannot be disarmed and will reset this machine: load its driver with nowayout=0")
 
@@ -36,7 +45,34 @@ type Watchdog struct {
 	mu      sync.Mutex
 	file    *os.File      // guarded by mu
 	timeout time.Duration // guarded by mu; timeout set on the open device
+	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
+
+	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
+}
+
+// Inherit takes over the device that systemd has kept open since an executor crashed, if there is
+// one. It does not affect the countdown. It must be called before any other method, and before
+// the process starts a child.
+func (w *Watchdog) Inherit() { w.adopt(fdstore.Inherit()[storedName]) }
+
+func (w *Watchdog) adopt(f *os.File) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.file, w.kept = f, f != nil
+}
+
+// Close closes the device and leaves it armed. Closing restarts the countdown, so Close first lowers
+// the timeout to the time that is left, rounded up to whole seconds.
+func (w *Watchdog) Close(left time.Duration) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.file == nil {
+		return nil
+	}
+	_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, max(int(math.Ceil(left.Seconds())), 1))
+	// The next executor may belong to an older release, which has to open the device itself.
+	return errors.Join(err, w.closeLocked())
 }
 
 // Feed arms the watchdog or restarts its countdown, and returns its name. A timeout of 0
@@ -102,32 +138,69 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if _, err := unix.IoctlGetWatchdogInfo(int(f.Fd())); err != nil {
-			return errors.Join(fmt.Errorf("%s is not a watchdog device", path), f.Close())
-		}
 		w.file, w.timeout = f, 0
+		if _, err := w.ioctl(unix.WDIOC_GETSUPPORT, 0); err != nil {
+			return errors.Join(fmt.Errorf("%s is not a watchdog device", path), w.closeLocked())
+		}
 	}
-	fd := int(w.file.Fd())
 	if timeout == 0 {
 		return w.disarmLocked()
 	}
 	if timeout != w.timeout {
 		want := int(timeout.Seconds())
-		err := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, want)
-		if got, _ := unix.IoctlGetUint32(fd, unix.WDIOC_GETTIMEOUT); err != nil || got == 0 || int(got) > want {
+		_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, want)
+		if got, _ := w.ioctl(unix.WDIOC_GETTIMEOUT, 0); err != nil || got == 0 || got > want {
 			return errors.Join(fmt.Errorf("%s does not support a timeout of %v", path, timeout), w.disarmLocked())
 		}
+		// Opening a device arms it, but an inherited one may have been disarmed just before the crash.
+		// A driver that rejects this request cannot have been disarmed in that way.
+		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 	}
-	return unix.IoctlWatchdogKeepalive(fd)
+	if !w.kept {
+		w.kept = fdstore.Keep(storedName, w.file.Fd()) == nil // The next feed tries again.
+	}
+	_, err := w.ioctl(unix.WDIOC_KEEPALIVE, 0)
+	return err
 }
 
 func (w *Watchdog) disarmLocked() error {
-	f := w.file
-	w.file = nil
-	_, err := f.WriteString("V") // the magic close character, which lets the driver disarm
-	if errors.Is(unix.IoctlSetPointerInt(int(f.Fd()), unix.WDIOC_SETOPTIONS, disableCard), unix.EBUSY) {
+	_, err := w.file.WriteString("V") // the magic close character, which lets the driver disarm
+	if _, refusal := w.ioctl(unix.WDIOC_SETOPTIONS, disableCard); errors.Is(refusal, unix.EBUSY) {
 		err = errNoWayOut
 	}
-	return errors.Join(err, f.Close())
+	return errors.Join(err, w.closeLocked())
+}
+
+// closeLocked removes the device from systemd's store and closes it. If the removal fails, the device
+// stays open, because it could not be opened again.
+func (w *Watchdog) closeLocked() error {
+	w.timeout = 0
+	if w.kept {
+		if err := fdstore.Remove(storedName); err != nil {
+			return fmt.Errorf("remove the device from systemd's store: %w", err)
+		}
+	}
+	f := w.file
+	w.file, w.kept = nil, false
+	return f.Close()
+}
+
+// ioctl sends a request to the open device. The result is the timeout for WDIOC_GETTIMEOUT.
+func (w *Watchdog) ioctl(request uint, value int) (int, error) {
+	if w.fakeIoctl != nil {
+		return w.fakeIoctl(w.file, request, value)
+	}
+	fd := int(w.file.Fd())
+	switch request {
+	case unix.WDIOC_GETSUPPORT:
+		_, err := unix.IoctlGetWatchdogInfo(fd)
+		return 0, err
+	case unix.WDIOC_GETTIMEOUT:
+		seconds, err := unix.IoctlGetUint32(fd, request)
+		return int(seconds), err
+	case unix.WDIOC_KEEPALIVE:
+		return 0, unix.IoctlWatchdogKeepalive(fd)
+	}
+	return 0, unix.IoctlSetPointerInt(fd, request, value)
 }

@@ -17,7 +17,8 @@ import (
 // startGuard returns only once the disks are being monitored.
 func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
 	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
-	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End}
+	dog.Inherit()
+	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End, Close: dog.Close}
 	// Report startup progress through env.Stopping. Despite its name, that method also extends
 	// systemd's start timeout.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
