@@ -33,8 +33,9 @@ const connectTimeout = 5 * time.Second
 // A connection is a D-Bus connection to systemd.
 type connection struct {
 	*sd.Conn
-	ended  []<-chan struct{} // one per socket (method calls, signals); closed when that socket disconnects
-	cancel context.CancelFunc
+	manager dbus.BusObject    // for the methods that sd.Conn lacks
+	ended   []<-chan struct{} // one per socket (method calls, signals); closed when that socket disconnects
+	cancel  context.CancelFunc
 }
 
 // disconnect closes the connection.
@@ -83,6 +84,9 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 		if err != nil {
 			_ = conn.Close()
 			return nil, err
+		}
+		if c.manager == nil {
+			c.manager = conn.Object("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
 		}
 		c.ended = append(c.ended, conn.Context().Done())
 		return conn, nil

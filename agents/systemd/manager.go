@@ -5,10 +5,13 @@ package systemd
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
+	"slices"
 	"time"
+
+	"github.com/godbus/dbus/v5"
 )
 
 // A unit holds the unit properties that this package uses.
@@ -20,7 +23,7 @@ type unit struct {
 	dropIns     []string
 	stale       bool // the unit's files have changed since systemd loaded them
 	hasJob      bool // a job is queued or running
-	abandoned   bool // the unit has failed, and processes that systemd should have ended still run
+	abandoned   bool // the unit is not active, but processes that systemd should have ended still run
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -87,11 +90,12 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
-	if typ := typesWithProcesses[filepath.Ext(name)]; typ != "" && u.active == "failed" {
-		if p, err = conn.GetUnitTypePropertiesContext(ctx, name, typ); err != nil {
-			return unit{}, fmt.Errorf("systemd: cannot read the properties of %s: %w", name, conn.wrapIfReplyLost(err))
+	// A clean stop of a service can leave processes too. Other units may leave helpers, as an NFS mount does.
+	typ := typesWithProcesses[filepath.Ext(name)]
+	if typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded" {
+		if u.abandoned, err = conn.hasUnwantedProcesses(ctx, name, typ); err != nil {
+			return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
-		u.abandoned = hasUnwantedProcesses(p)
 	}
 	return u, nil
 }
@@ -99,13 +103,35 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 // typesWithProcesses maps the suffixes of the units that run processes to their D-Bus interfaces.
 var typesWithProcesses = map[string]string{".service": "Service", ".socket": "Socket", ".mount": "Mount", ".swap": "Swap"}
 
+// A process is an entry in the reply to GetUnitProcesses.
+type process struct {
+	ControlGroup string
+	PID          uint32
+	Command      string
+}
+
 // hasUnwantedProcesses reports whether a unit has processes that its kill mode does not allow to
 // outlive the unit. systemd gives up on processes that survive SIGKILL or that SendSIGKILL=no spares.
-func hasUnwantedProcesses(properties map[string]any) bool {
-	const unknown = math.MaxUint64 // the unit has no control group, or no task accounting
-	tasks, _ := properties["TasksCurrent"].(uint64)
-	mode := properties["KillMode"]
-	return tasks > 0 && tasks != unknown && (mode == "control-group" || mode == "mixed")
+// The property TasksCurrent cannot tell, because it needs task accounting.
+func (c *connection) hasUnwantedProcesses(ctx context.Context, name, typ string) (bool, error) {
+	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
+	if group, _ := p["ControlGroup"].(string); err != nil || group == "" {
+		return false, err
+	}
+	var processes []process
+	err = c.manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.GetUnitProcesses", 0, name).Store(&processes)
+	if answer, ok := errors.AsType[dbus.Error](err); ok && answer.Name == "org.freedesktop.systemd1.NoSuchUnit" {
+		return false, nil // The last process has just exited, and systemd has unloaded the unit.
+	}
+	switch p["KillMode"] {
+	case "control-group", "mixed":
+		return len(processes) > 0, err
+	case "process":
+		// ExecMainCode is 0 unless systemd has seen the main process exit.
+		isMain := func(q process) bool { return p["ExecMainPID"] == q.PID && p["ExecMainCode"] == int32(0) }
+		return slices.ContainsFunc(processes, isMain), err
+	}
+	return false, nil
 }
 
 // jobPollInterval is how often to check whether a job has finished, in case its completion

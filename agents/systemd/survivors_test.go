@@ -7,7 +7,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"math"
 	"net"
 	"strings"
 	"testing"
@@ -19,8 +18,8 @@ import (
 )
 
 // serveProperties answers as systemd does on its private socket. The map holds the properties of the
-// only unit by interface name. All other methods succeed without a result.
-func serveProperties(conn net.Conn, properties map[string]map[string]any) {
+// only unit by interface name. Methods that do not list properties or processes succeed without a result.
+func serveProperties(conn net.Conn, properties map[string]map[string]any, processes []process) {
 	in := bufio.NewReader(conn)
 	for _, reply := range []string{"REJECTED EXTERNAL\r\n", "OK 0123456789abcdef0123456789abcdef\r\n"} {
 		_, _ = in.ReadString('\n')
@@ -42,6 +41,9 @@ func serveProperties(conn net.Conn, properties map[string]map[string]any) {
 			}
 			reply.Body, reply.Headers[dbus.FieldSignature] = []any{all}, dbus.MakeVariant(dbus.SignatureOf(all))
 		}
+		if call.Headers[dbus.FieldMember].Value() == "GetUnitProcesses" {
+			reply.Body, reply.Headers[dbus.FieldSignature] = []any{processes}, dbus.MakeVariant(dbus.SignatureOf(processes))
+		}
 		_ = reply.EncodeTo(conn, binary.LittleEndian)
 	}
 }
@@ -55,25 +57,29 @@ func (joblessBus) busy(context.Context, string) (bool, error)          { return 
 // If a service's processes survive SIGKILL, or if SendSIGKILL=no spares them, systemd gives up. The
 // unit becomes "failed", and the result of the stop job is "done".
 func TestFailedUnitIsNotStoppedWhileItsProcessesRun(t *testing.T) {
+	const group, mainPID = "/system.slice/web.service", uint32(200)
+	main, child := []process{{PID: mainPID}}, []process{{PID: 201}}
 	for name, tc := range map[string]struct {
-		killMode string
-		tasks    uint64
-		stopped  bool
+		state, killMode, group string
+		processes              []process
+		stopped                bool
 	}{
-		"processes survive":           {"control-group", 3, false},
-		"mixed kill mode":             {"mixed", 1, false},
-		"no processes":                {"control-group", 0, true},
-		"no control group":            {"control-group", math.MaxUint64, true},
-		"processes are meant to stay": {"process", 3, true},
+		"processes survive":           {"failed", "control-group", group, child, false},
+		"mixed kill mode":             {"failed", "mixed", group, child, false},
+		"child survives a clean stop": {"inactive", "mixed", group, child, false},
+		"no processes":                {"failed", "control-group", group, nil, true},
+		"no control group":            {"failed", "control-group", "", nil, true},
+		"processes are meant to stay": {"failed", "process", group, child, true},
+		"main process survives":       {"failed", "process", group, main, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				conn, err := dialWith(t.Context(), func(opts ...dbus.ConnOption) (*dbus.Conn, error) {
 					client, server := net.Pipe()
 					go serveProperties(server, map[string]map[string]any{
-						"Unit":    {"LoadState": "loaded", "ActiveState": "failed", "SubState": "failed"},
-						"Service": {"KillMode": tc.killMode, "TasksCurrent": tc.tasks},
-					})
+						"Unit":    {"LoadState": "loaded", "ActiveState": tc.state, "SubState": "failed"},
+						"Service": {"KillMode": tc.killMode, "ControlGroup": tc.group, "ExecMainPID": mainPID, "ExecMainCode": int32(0)},
+					}, tc.processes)
 					return dbus.NewConn(client, opts...)
 				}, false)
 				if err != nil {

@@ -22,7 +22,7 @@ import (
 // ErrNotFound means that the unit does not exist.
 var ErrNotFound = errors.New("systemd: no such unit")
 
-var errAbandoned = errors.New("the unit has failed, but its processes are still running")
+var errAbandoned = errors.New("the unit is not active, but its processes are still running")
 
 const (
 	// queryTimeout limits a request that has no timeout of its own.
