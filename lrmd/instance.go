@@ -80,6 +80,13 @@ func showsStopped(res Result) bool {
 	return false
 }
 
+// IsReload reports whether the operation applies new parameters to a running resource.
+func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
+
+// ShowsState reports whether the operation's result can take the place of a probe. The result of a
+// reload cannot, because it does not show whether the resource is promoted.
+func (op Op) ShowsState() bool { return op.Interval == 0 && op.Action != "notify" && !op.IsReload() }
+
 // Suspect records that the named resources may be active.
 func (m Instances) Suspect(names ...string) {
 	for _, name := range names {
@@ -107,7 +114,7 @@ func (m Instances) List() []Instance {
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
 	for _, r := range results {
-		if r.Op.Interval == 0 && r.Op.Action != "notify" {
+		if r.Op.ShowsState() {
 			delete(strays, r.Op.Resource)
 		}
 	}

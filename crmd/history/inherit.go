@@ -61,6 +61,17 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	}
 }
 
+// WouldInherit reports whether a record would change its meaning if the CIB merged it into the
+// stored record, which may be nil. Such a record has to replace the stored one. For example, an
+// inherited restart digest does not match new parameters, so the scheduler would restart the
+// resource again and again.
+func WouldInherit(record, stored *etree.Element) bool {
+	inherits := func(name string) bool { return document.Get(record, name) == "" && document.Get(stored, name) != "" }
+	task := document.Get(record, "operation")
+	setsParams := task == "start" || task == "monitor" || task == "migrate_from"
+	return inherits(status.KnownActive) || setsParams && !IsPending(record) && inherits("op-restart-digest")
+}
+
 // inheritDigests copies the parameter digests from the start operation into a promote or
 // demote record. Without the digests, the scheduler would miss a parameter change.
 func inheritDigests(e, previous *etree.Element) {

@@ -41,6 +41,8 @@ type Resource struct {
 	// probeInconclusive is true if the last probe could not tell whether the resource is active,
 	// and only stops have been attempted since.
 	probeInconclusive bool
+	// probed is true if the history has had a result that shows the state of the resource.
+	probed bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
 	// overwrittenRecords holds the records that pending records have overwritten. It is
@@ -51,6 +53,10 @@ type Resource struct {
 // Active reports whether the resource may be running, according to its last one-shot
 // operation.
 func (r *Resource) Active() bool { return Runs(r.Last()) }
+
+// Probed reports whether the history is based on a probe, or on another result that shows the state
+// of the resource. It returns false if r is nil.
+func (r *Resource) Probed() bool { return r != nil && r.probed }
 
 // Last returns the record of the last one-shot operation, or nil.
 func (r *Resource) Last() *etree.Element {
@@ -188,7 +194,8 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	if res.Status == lrmd.StatusPending {
 		return records
 	}
-	if op.Action != "notify" && op.Interval == 0 {
+	if op.ShowsState() {
+		r.probed = true
 		delete(n.unconfirmed, op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0

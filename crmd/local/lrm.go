@@ -102,16 +102,17 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 		}
 	}
 	l.history.Restore(kept, l.NodeState(l.uuid))
+	// An operation stays pending until its result is recorded, because the DC may plan after any write.
+	restored := keysIn(kept)
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
-		if op := l.unfinishedOps[key]; !known[op.UserData] && l.isHanded(key) {
+		if op := l.unfinishedOps[key]; !restored[key] {
 			op.UserData = cmp.Or(l.repeated[key].key, key)
-			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // not submitted yet
+			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil)
 		}
 	}
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)
-		delete(l.unfinishedOps, r.Op.UserData)
 		if l.isHanded(r.Op.UserData) {
 			l.unacknowledged[r.Op.UserData] = true
 		}

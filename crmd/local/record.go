@@ -127,9 +127,20 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
+// discardReload removes the pending record of a reload whose resource needs a probe, and notifies the DC.
+func (l *machine) discardReload(op lrmd.Op) {
+	l.withdrawRecord(l.history.Know(op.Resource, op.Agent), op, func(v cib.Version, _ error) {
+		l.ack(op.UserData, "the resource has to be probed first", v)
+	})
+}
+
 // record writes a result to the CIB, where the DC reads it.
 func (l *machine) record(res lrmd.Result) {
 	if l.deferResult != nil && l.deferResult(res) {
+		return
+	}
+	if res.Op.IsReload() && !l.history.Resource(res.Op.Resource).Probed() {
+		l.discardReload(res.Op)
 		return
 	}
 	if res.CallID <= 0 && res.Status != lrmd.StatusPending {
@@ -190,6 +201,12 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	records := l.history.Add(res, history.OriginUpdate, meta)
+	for _, e := range records {
+		id := document.ID(e)
+		if history.WouldInherit(e, document.ChildWith(l.HistoryOf(l.uuid, res.Op.Resource), "lrm_rsc_op", "id", id)) {
+			l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.RecordPath(l.uuid, res.Op.Resource, id), Data: document.Compact(e)}, nil)
+		}
+	}
 	l.emitWrite(step.Write{
 		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,

@@ -82,29 +82,42 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 }
 
 // splitLostResults splits an executor's snapshot in two. The second return value holds the results
-// that the controller still has to handle, mainly those of operations that died with the executor.
-// The first return value is the snapshot without those results.
+// that the controller still has to handle: those that it is waiting for, and those of operations that
+// died with the executor. The first return value is the snapshot without those results.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
 	for _, r := range sortedResults(snap) {
 		_, waited := l.accepted[r.Op.UserData]
-		_, handed := l.unacknowledged[r.Op.UserData]
-		_, again := l.repeated[r.Op.UserData]
+		finished, handed := l.unacknowledged[r.Op.UserData]
 		switch {
-		case precedesProbeIn(snap, r.Op):
+		case r.Op.Interval == 0 && (waited || handed && !finished), precedesProbeIn(snap, r.Op):
 			lost = append(lost, r)
-		case again && (waited || handed):
-			// The result of a repeated operation must go through LRMResult, which restores the
-			// transition key that the DC is waiting for.
-			lost = append(lost, r)
-		case r.Lost && (waited || handed || !l.ready && l.mayRepeat(r.Op, r.Op.UserData)):
+		case r.Lost && l.isRunningAgain(snap, r.Op):
+			// The result of the repetition decides whether the operation has failed.
+		case r.Lost && !l.ready && l.mayRepeat(r.Op, r.Op.UserData) && !isSupersededIn(snap, r):
 			lost = append(lost, r)
 		default:
 			kept.Results = append(kept.Results, r)
 		}
 	}
 	return kept, lost
+}
+
+// isRunningAgain reports whether the resource has an unfinished operation with the same action as op.
+func (l *machine) isRunningAgain(snap lrmd.Snapshot, op lrmd.Op) bool {
+	unfinished := slices.AppendSeq(slices.Clone(snap.InFlight), maps.Values(l.unfinishedOps)) // any order
+	return slices.ContainsFunc(unfinished, func(o lrmd.Op) bool {
+		return o.Resource == op.Resource && o.Action == op.Action && o.Interval == 0
+	})
+}
+
+// isSupersededIn reports whether a snapshot has a later one-shot operation of the same resource. An
+// executor keeps the last result of each action, however old it is.
+func isSupersededIn(snap lrmd.Snapshot, res lrmd.Result) bool {
+	follows := func(op lrmd.Op) bool { return op.Resource == res.Op.Resource && op.ShowsState() }
+	return slices.ContainsFunc(snap.InFlight, follows) ||
+		slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return r.CallID > res.CallID && follows(r.Op) })
 }
 
 func sortedResults(snap lrmd.Snapshot) []lrmd.Result {

@@ -15,6 +15,9 @@ import (
 // executor restart can erase the history while a recurring monitor is in flight. The monitor's
 // record would then suppress the probe, and the node would never learn that the resource is active.
 // Such a monitor is therefore canceled, and the scheduler orders it again after the probe.
+//
+// The record of a reload would suppress the probe too, and a promoted instance would count as
+// unpromoted. The result of such a reload is therefore discarded.
 
 // expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
 func expectsActive(op lrmd.Op) bool {
@@ -28,11 +31,14 @@ func (l *machine) precedesProbe(op lrmd.Op) bool {
 	return expectsActive(op) && (r == nil || r.Last() == nil)
 }
 
-// precedesProbeIn is like precedesProbe for the history in an executor's snapshot.
+// precedesProbeIn reports whether the result of op would suppress a probe that is still needed
+// according to an executor's snapshot.
 func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
-	isOneShot := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.Interval == 0 && o.Action != "notify" }
-	return expectsActive(op) && !slices.ContainsFunc(snap.InFlight, isOneShot) &&
-		!slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return isOneShot(r.Op) })
+	showsState := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.ShowsState() }
+	if slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return showsState(r.Op) }) {
+		return false
+	}
+	return op.IsReload() || expectsActive(op) && !slices.ContainsFunc(snap.InFlight, showsState)
 }
 
 // cancelIfUnprobed cancels a recurring monitor if its resource has not been probed yet. In that
