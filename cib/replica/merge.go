@@ -34,7 +34,9 @@ func (c *Core) installMerged(ch choice) {
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	own := c.grants
-	c.grants, c.doubts = status.Grants.updatedFrom(root, ""), status.Doubts
+	// An older release sends no names for its grants. The tag keeps their new names from matching
+	// those of grants that were revoked earlier.
+	c.grants, c.doubts = status.Grants.updatedFrom(root, c.tag), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 	if c.grants.exceed(own) {

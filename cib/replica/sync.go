@@ -22,6 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
+	// The keepsTimers flag is set while the synchronization has changed neither the group nor any
+	// member's state. Every dampened value then still has its timer.
+	keepsTimers bool
 	// The unsent field holds the description of this member's document until the description is
 	// sent. A member that resumes from a snapshot delays sending until the other members of its
 	// previous group have joined.
@@ -66,7 +69,7 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	}
 	st := c.makeStatement(sameGroup)
 	c.mode, c.tag = ModeMeeting, tag
-	c.sync = syncState{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, unsent: &st}
+	c.sync = syncState{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, keepsTimers: sameGroup, unsent: &st}
 	if c.resume == nil || st.Resumed {
 		c.sendStatement()
 	}
@@ -108,6 +111,7 @@ func (c *Core) sendStatement() {
 func (c *Core) hold(from messaging.MemberID, m message, length int) {
 	if len(c.sync.held) >= maxHeld || c.sync.length+length > maxHeldLen {
 		c.notice(1, "held write dropped", "node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
+		c.sync.keepsTimers = false // the message may come from a timer
 		if o := c.ops[m.Seq]; from == c.self && o != nil {
 			o.err = &cib.Error{
 				Code: cib.CodeTimeout,
@@ -163,6 +167,7 @@ func (c *Core) tryChoose() {
 		c.finishSync()
 		return
 	}
+	c.sync.keepsTimers = false
 	c.sendParts(ch)
 }
 
@@ -322,7 +327,7 @@ func (c *Core) onPart(from messaging.MemberID, m message) {
 // finishSync ends a synchronization and applies the held writes in order.
 func (c *Core) finishSync() {
 	held := c.sync.held
-	states := c.sync.states
+	states, keepsTimers := c.sync.states, c.sync.keepsTimers
 	c.sync = syncState{}
 	c.mode, c.syncedSize = ModeReady, len(c.members)
 	if c.resume != nil && !c.mayResume() {
@@ -345,7 +350,7 @@ func (c *Core) finishSync() {
 			c.apply(h.from, h.m)
 		}
 	}
-	if c.table.Pending() {
+	if c.table.Pending() && !keepsTimers {
 		// Write all dampened values now, because their timers may never fire. A timer may
 		// have been lost when its daemon exited, or may have fired while the replica was
 		// in no group.

@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// upgrade restarts a node's replica with this release.
+func (w *simCluster) upgrade(n *node) {
+	w.crash(n)
+	w.drain()
+	w.start(n)
+	w.drain()
+}
+
+// While an older release is in the group, the replicas compare their documents through a
+// synchronization after an administrator's write. That must not end the dampening of an attribute.
+func TestWriteDuringUpgradeKeepsAttributeDampened(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	w.quiet = true
+	n := w.nodes[0]
+	w.upgrade(n)
+	pingd(w, n, "1000")
+	w.fireTimers(n)
+	w.drain()
+
+	pingd(w, n, "0")
+	w.request(n, cib.Request{Op: cib.OpDeleteAll, XPath: "//constraints/rsc_location"})
+	w.drain()
+	if got := pingdInDocument(n); got != "1000" {
+		t.Errorf("pingd is %q before its delay has passed", got)
+	}
+	w.fireTimers(n)
+	w.drain()
+	if got := pingdInDocument(n); got != "0" {
+		t.Errorf("pingd is %q after its delay", got)
+	}
+}
+
+// An older release does not name the grants in the status section that it sends. The name that the
+// other members give such a grant must differ from that of an earlier grant, which has been revoked.
+func TestTicketGrantedAgainDuringUpgradeStaysGranted(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	w.quiet = true
+	w.setTicket(w.nodes[0], true)
+	w.drain()
+	w.mutate = func(m *message) {
+		var status statusPart
+		if m.Kind == kindPart && m.Part.Status && decode(m.Part.Data, &status) == nil {
+			status.Grants = nil
+			m.Part.Data = encode(&status)
+		}
+	}
+	w.upgrade(w.nodes[2])
+	for _, granted := range []bool{false, true} {
+		w.setTicket(w.nodes[0], granted)
+		w.drain()
+	}
+	w.upgrade(w.nodes[1])
+	w.mutate = nil // From here on, the status section comes from an upgraded member.
+	w.upgrade(w.nodes[0])
+	for _, n := range w.nodes {
+		if !isGranted(n.core) {
+			t.Errorf("the ticket is not granted on node %d", n.id)
+		}
+	}
+}
