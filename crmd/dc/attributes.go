@@ -4,8 +4,6 @@
 package dc
 
 import (
-	"fmt"
-
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
@@ -80,7 +78,7 @@ func (s *nodeStates) setExpiryTimer() {
 // the DC repeats it before letting the node join again.
 func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
 	s.Record(n).Attributes.Stale = true
-	s.writer.deleteStatus(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {
+	s.writer.deleteStatus(n.UUID(), view.StatePath(n.UUID(), "transient_attributes"), func(err error) {
 		if err == nil {
 			s.Record(n).Attributes.Stale = false
 		}

@@ -97,6 +97,8 @@ func (t *transitions) blockedBy() string {
 		return "waiting for transition-delay, or to retry after a failure"
 	case t.writer.isWriting() || t.writer.isCIBBehind():
 		return "the CIB does not show the DC's writes yet"
+	case t.writer.hasRefusals():
+		return "the CIB has refused a write of the DC"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
 	case graceLeft(t.Cluster) > 0:

@@ -274,6 +274,11 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 	if f.Root == nil {
 		return
 	}
+	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
+		// A node whose CIB daemon is down does not see maintenance begin. It drops out instead.
+		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
+		return
+	}
 	timeout := msg.Timeout
 	if timeout <= 0 {
 		timeout = f.Options.Duration("stonith-timeout")

@@ -4,7 +4,6 @@
 package dc
 
 import (
-	"fmt"
 	"strconv"
 
 	"github.com/quorate/quorate/cib"
@@ -16,7 +15,7 @@ import (
 // writeIdentity updates dc-uuid and the cluster properties that the DC maintains.
 func (s *nodeStates) writeIdentity() {
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
-		s.writer.write("dc-uuid", cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib dc-uuid="%s"/>`, s.UUID()))})
+		s.writer.claimRole()
 	}
 	props := [][2]string{
 		{"have-watchdog", strconv.FormatBool(s.haveWatchdog())}, {"dc-version", s.Cfg.Version}, {"cluster-infrastructure", "corosync"},
@@ -76,7 +75,7 @@ func (s *nodeStates) syncQuorum() {
 		return
 	}
 	s.Log(step.Info, "quorum changed", "have_quorum", have)
-	s.writer.write("have-quorum", cib.Request{Op: cib.OpModify, Data: []byte(`<cib have-quorum="` + have + `"/>`)})
+	s.writer.mergeIntoRoot("have-quorum", document.New("cib", "have-quorum", have))
 	s.transitions.invalidate("quorum changed")
 }
 

@@ -73,6 +73,7 @@ type joinWriter interface {
 	deleteStatus(uuid, xpath string, then func(error))
 	requireVersion(v cib.Version)
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
+	writeIfDC(uuid, what string, req cib.Request, then func(cib.Version, error))
 	writeStatus(what string, nodeState *etree.Element)
 	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
 }

@@ -25,7 +25,7 @@ func TestNextDCProbesMigrationTargetAfterSourceFencing(t *testing.T) {
 	// The source is fenced while the target has not joined, so the probe has to wait.
 	first := controllerWith(t, target+source)
 	first.states.markRemoteDown("3", nil)
-	before, _, erased := strings.Cut(writesOf(first.Take()), view.StatePath("3", "lrm"))
+	before, _, erased := strings.Cut(writesOf(first.Take()), strings.TrimPrefix(view.StatePath("3", "lrm"), "/cib"))
 	if !erased || !strings.Contains(before, note) {
 		t.Fatalf("the migration is not noted before the source's history is erased:\n%s", before)
 	}
@@ -43,7 +43,7 @@ func TestNextDCProbesMigrationTargetAfterSourceFencing(t *testing.T) {
 	second.joins.round.Confirm(n.Member, id)
 	second.states.reprobeTargets()
 	got := writesOf(second.Take())
-	_, after, deleted := strings.Cut(got, view.HistoryPath("2", "vm"))
+	_, after, deleted := strings.Cut(got, strings.TrimPrefix(view.HistoryPath("2", "vm"), "/cib"))
 	if !deleted || !strings.Contains(after, `unprobed_migrations=""`) {
 		t.Errorf("the next DC must delete the target's history and then the note, but writes:\n%s", got)
 	}

@@ -42,7 +42,7 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 			j.Log(step.Error, "a node has joined with a new ID, and its former ID had active resources; "+
 				"assuming that they run on this machine or not at all", "node", n.Name, "was", document.ID(former))
 		}
-		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("//node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
+		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("/cib/status/node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
 	}
 	if own == nil || document.Get(own, "uname") != n.Name {
 		j.listNode(n, b.add())

@@ -45,7 +45,10 @@ type stateTransitions interface {
 
 // stateWriter is what [nodeStates] needs from the CIB writer.
 type stateWriter interface {
+	claimRole()
+	forgetRefusals()
 	isCIBBehind() bool
+	mergeIntoRoot(what string, root *etree.Element)
 	deleteStatus(uuid, xpath string, then func(error))
 	eraseHistory(uuid string, then func(error))
 	write(what string, req cib.Request)

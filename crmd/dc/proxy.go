@@ -32,7 +32,7 @@ func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
 		XPath: view.StatePath(n.UUID(), "lrm"),
 		Data:  withLocks(report.LRM, j.NodeState(n.UUID())),
 	}
-	j.writer.writeThen("history of "+n.Name, replace, nil)
+	j.writer.writeIfDC(j.UUID(), "history of "+n.Name, replace, nil)
 }
 
 // withLocks copies the shutdown locks from a node's state in the CIB into the history that

@@ -138,6 +138,7 @@ func (s *nodeStates) verifyCIB() {
 		return
 	}
 	s.dirty = false
+	s.writer.forgetRefusals()
 	clear(s.disarmed)
 	for _, n := range s.Peers.All() {
 		if state := s.NodeState(n.UUID()); (state != nil || s.needsState(n)) && !hasAttrs(state, s.desiredState(n)) {
@@ -146,6 +147,7 @@ func (s *nodeStates) verifyCIB() {
 	}
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
 		s.writeIdentity()
+		s.rescanMigrations() // A deletion that was to cause a probe may have had no effect.
 	}
 	s.lastQuorum = ""
 	s.joins.restoreMembers()

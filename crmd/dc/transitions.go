@@ -96,6 +96,7 @@ type transitionWarnings interface {
 type transitionWriter interface {
 	isCIBBehind() bool
 	deleteStatus(uuid, xpath string, then func(error))
+	hasRefusals() bool
 	isDeleting(uuid string) bool
 	isErasing(uuid string) bool
 	requireVersion(v cib.Version)

@@ -18,6 +18,7 @@ type writer struct {
 	inFlight      map[step.Token]func(cib.Version, error) // handlers of the writes that have no answer yet
 	required      cib.Version                             // the CIB version that contains all completed writes
 	requiredSince time.Duration                           // when the required version was last raised
+	refused       bool                                    // a status write has failed, and the CIB has not been verified since
 	callbacks     []versionCallback
 	deleting      map[string]int // deletions in progress, by node UUID
 	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID
@@ -38,6 +39,12 @@ func newWriter(c *view.Cluster, onEraseFailed func(why string)) *writer {
 
 // isWriting reports whether any write is waiting for its answer.
 func (w *writer) isWriting() bool { return len(w.inFlight) > 0 }
+
+// hasRefusals reports whether the CIB may lack a node state or the quorum flag because a write has failed.
+func (w *writer) hasRefusals() bool { return w.refused }
+
+// forgetRefusals is called when the writes that the CIB lacks are repeated.
+func (w *writer) forgetRefusals() { w.refused = false }
 
 // waitDeadline returns when the writer stops waiting for the CIB to show its writes.
 func (w *writer) waitDeadline() time.Duration { return w.requiredSince + versionTimeout }

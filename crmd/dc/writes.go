@@ -8,10 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/beevik/etree"
-
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -28,19 +25,36 @@ const (
 // write changes the CIB. No scheduler run begins until the local copy shows the change.
 func (w *writer) write(what string, req cib.Request) { w.writeThen(what, req, nil) }
 
+// writeThen is like write, and passes the answer to a callback. A missing target is not an error.
 func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version, err error)) {
-	req.Client = "crmd"
-	token := w.NextToken()
-	w.inFlight[token] = func(v cib.Version, err error) {
+	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
+		if view.NoSuch(err) {
+			err = nil
+		}
 		if err != nil {
-			w.Log(step.Error, "cib write refused", "what", what, "error", err.Error())
-			w.Emit(step.SetTimer{Name: timerRewrite, At: w.Now.Mono + max(rewriteAfter, w.backoff.next("write "+what, w.Now.Mono))})
+			w.retryLater(what, err)
 		}
 		if then != nil {
 			then(v, err)
 		}
 	}
+}
+
+func (w *writer) emitWrite(req cib.Request) step.Token {
+	req.Client = "crmd"
+	token := w.NextToken()
 	w.Emit(step.Write{Token: token, Req: req})
+	return token
+}
+
+// retryLater logs a write that has failed, and sets the timer for [nodeStates.retryWrites].
+func (w *writer) retryLater(what string, err error) {
+	if view.NoSuch(err) {
+		w.Log(step.Info, "a write had no effect because dc-uuid has changed", "what", what)
+	} else {
+		w.Log(step.Error, "cib write refused", "what", what, "error", err.Error())
+	}
+	w.Emit(step.SetTimer{Name: timerRewrite, At: w.Now.Mono + max(rewriteAfter, w.backoff.next("write "+what, w.Now.Mono))})
 }
 
 // A batch groups several CIB writes. Once all are answered, it calls its callback with the
@@ -119,42 +133,17 @@ func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	}
 	if f := w.inFlight[token]; f != nil {
 		delete(w.inFlight, token)
-		if view.NoSuch(err) {
-			err = nil // the element to delete did not exist
-		}
 		f(v, err)
 	}
-}
-
-// deleteStatus deletes a part of a node's status, and marks the resulting change as expected.
-func (w *writer) deleteStatus(uuid, xpath string, then func(error)) {
-	w.deleting[uuid]++
-	w.writeThen("delete "+xpath, cib.Request{Op: cib.OpDelete, XPath: xpath}, func(v cib.Version, err error) {
-		w.whenSeen(v, func() { w.deleting[uuid]-- })
-		if then != nil {
-			then(err)
-		}
-	})
-}
-
-// eraseHistory deletes the history of a node that was fenced.
-func (w *writer) eraseHistory(uuid string, then func(error)) {
-	w.erasing[uuid]++
-	w.deleteStatus(uuid, view.StatePath(uuid, "lrm"), func(err error) {
-		w.whenSeen(w.required, func() { w.erasing[uuid]-- })
-		if err != nil {
-			w.onEraseFailed("the history of a fenced node could not be erased")
-		}
-		if then != nil {
-			then(err)
-		}
-	})
 }
 
 // setAttr changes a node attribute as the DC.
 func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	token := w.NextToken()
 	w.inFlight[token] = func(v cib.Version, err error) {
+		if view.NoSuch(err) {
+			err = nil // The node or the attribute to delete does not exist.
+		}
 		if err != nil {
 			w.Log(step.Error, "attribute not set", "node", up.Node, "name", up.Name, "error", err.Error())
 		}
@@ -184,12 +173,6 @@ func parseVersion(s string) (cib.Version, bool) {
 // xpathSafe removes the characters that would end a quoted XPath string. Node names do not contain
 // them.
 func xpathSafe(s string) string { return strings.NewReplacer("'", "", `"`, "").Replace(s) }
-
-func (w *writer) writeStatus(what string, nodeState *etree.Element) {
-	st := document.New("status")
-	st.AddChild(nodeState)
-	w.writeThen(what, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, nil)
-}
 
 // isCIBBehind reports whether the local copy of the CIB still lacks a completed
 // write.

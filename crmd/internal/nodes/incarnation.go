@@ -21,6 +21,9 @@ type identity struct {
 	// previousRun identifies the controller process that the node had before it left the
 	// cluster.
 	previousRun string
+	// mayHaveRejoined is set if the node may have joined another partition since it left. Any
+	// controller may then have joined in place of previousRun.
+	mayHaveRejoined bool
 
 	enteredAt time.Duration // when the node last entered the ring
 	leftAt    time.Duration // when the node last left the ring
@@ -64,8 +67,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	if !id.isAway {
-		id.previousRun = id.run
+	// If the node has a boot ID, attributes of an earlier boot are recognized without previousRun.
+	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
+		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
 	if rebooted {
 		r.crashes = crashHistory{startedAt: r.crashes.startedAt}
@@ -76,7 +80,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 // Joined notes that the node's controller has completed its join.
 func (r *Record) Joined(now time.Duration) {
 	r.identity.joinedAt = now
-	r.identity.isAway, r.identity.previousRun = false, r.identity.run
+	r.identity.isAway, r.identity.mayHaveRejoined, r.identity.previousRun = false, false, r.identity.run
 	r.crashes.joined()
 }
 

@@ -242,5 +242,6 @@ func (g *Registry) All() []*Record {
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
 		r.isUnverified, r.isOutdated = true, true
+		r.identity.mayHaveRejoined = r.identity.isAway
 	}
 }
