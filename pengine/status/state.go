@@ -26,10 +26,13 @@ func (c *Cluster) unpackStatus() {
 			c.unpackNodeState(e)
 		}
 	}
-	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(false); pass++ {
+	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(c.historyReady); pass++ {
 	}
 	c.markReconnecting()
-	c.unpackHistories(c.Options.FencingEnabled)
+	// The history of a disconnected remote node is needed to fence it, and for its shutdown locks.
+	c.unpackHistories(func(n *Node) bool {
+		return c.Options.FencingEnabled || c.historyReady(n) || c.Options.ShutdownLock && n.IsRemote() && n.Connection != nil
+	})
 	for _, r := range c.stopNeeded {
 		if n := r.CurrentNode(); n != nil {
 			c.requestStop(r, n)
@@ -323,10 +326,9 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	}
 }
 
-// unpackHistories unpacks the history of each node that is ready. For example, a remote node is
-// ready once its connection is known to be started. If the argument is true, all remaining nodes
-// are treated as ready. The result reports whether any history was unpacked.
-func (c *Cluster) unpackHistories(fence bool) bool {
+// unpackHistories unpacks the history of each remaining node that is ready. The result reports whether
+// any history was unpacked.
+func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 	any := false
 	for e := range document.Children(c.statusXML, "node_state") {
 		id, ok1 := document.Lookup(e, "id")
@@ -335,7 +337,7 @@ func (c *Cluster) unpackHistories(fence bool) bool {
 			continue
 		}
 		n := c.findNodeAny(id, name)
-		if n == nil || n.unpacked || !fence && !c.historyReady(n) {
+		if n == nil || n.unpacked || !ready(n) {
 			continue
 		}
 		if n.Remote {
@@ -349,13 +351,15 @@ func (c *Cluster) unpackHistories(fence bool) bool {
 	return any
 }
 
+// historyReady reports whether a node's history can be unpacked yet. A remote or guest node must wait until its
+// connection is known to be started, because the holder may come later in the status section.
 func (c *Cluster) historyReady(n *Node) bool {
 	r := n.Connection
 	switch {
 	case n.IsGuest():
 		return r.Role == RoleStarted && r.Launcher.Role == RoleStarted
 	case n.IsRemote():
-		return r != nil && (c.Options.ShutdownLock || r.Role == RoleStarted || n.Reconnecting)
+		return r != nil && (r.Role == RoleStarted || n.Reconnecting)
 	}
 	return c.Options.FencingEnabled || c.Options.ShutdownLock || n.Online
 }
