@@ -90,6 +90,7 @@ func (r *rsc) isUnrelatedToGuest(n *node) bool {
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
 		s.blockHiddenResources(n)
+		s.blockPromotionsBeside(n)
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
@@ -118,6 +119,32 @@ func (s *scheduler) awaitUnknownGuests() {
 			barrier.clear(runnable)
 			s.c.Warnings = append(s.c.Warnings, "resources that may be running on guest node "+n.Name+
 				" are blocked until it is connected, or until its unmanaged container "+n.Connection.Launcher.ID+" has stopped")
+		}
+	}
+}
+
+// blockPromotionsBeside blocks the promotions in a bundle if its replica n may be promoted without a history
+// that says so, and can be neither probed nor stopped.
+func (s *scheduler) blockPromotionsBeside(n *node) {
+	if !n.IsGuest() || !s.c.WasInUse(n) || n.Connection.Is(status.Removed) {
+		return
+	}
+	container := s.of[n.Connection.Launcher]
+	instance := container.containedResource()
+	if instance == nil || instance.knownOn(n) || !instance.mayBeActiveOn(n) {
+		return
+	}
+	hides := func(host *node) bool { return s.isUnreachable(host) && container.mayBeActiveOn(host) }
+	if !s.keepsRunningUnconnected(n) && (len(container.ActiveOn) > 0 || !slices.ContainsFunc(s.nodes, hides)) {
+		return
+	}
+	for _, r := range instance.top().primitives() {
+		for _, a := range r.activations() {
+			if a.task == taskPromote {
+				a.clear(runnable)
+				s.c.Warnings = appendNew(s.c.Warnings, "promotions in bundle "+container.parent.ID+
+					" are blocked until its replica "+n.Name+" is connected or known to be down")
+			}
 		}
 	}
 }
@@ -194,17 +221,20 @@ func (s *scheduler) nodesNotReconnected() []string {
 		}
 		conn := s.of[n.Connection]
 		start := conn.latestAction("", taskStart, nil)
-		if start == nil || !start.is(inGraph) || conn.launcher != nil && conn.launcher.isInterrupted() {
+		if start == nil || !start.is(inGraph) || conn.launcher != nil && len(conn.launcher.interruptions()) > 0 {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
-// isInterrupted reports whether the graph stops a resource. The stop that cleans up the source of a
-// live migration does not count.
-func (r *rsc) isInterrupted() bool {
-	return slices.ContainsFunc(r.findTask(taskStop, nil, false), func(stop *action) bool {
-		return !stop.is(optional) && !stop.is(migratable) && !stop.is(migrationAbort)
-	})
+// interruptions returns the stops of a resource that the graph requires. The stop that cleans up the source of
+// a live migration does not count.
+func (r *rsc) interruptions() (stops []*action) {
+	for _, stop := range r.findTask(taskStop, nil, false) {
+		if !stop.is(optional) && !stop.is(migratable) && !stop.is(migrationAbort) {
+			stops = append(stops, stop)
+		}
+	}
+	return stops
 }

@@ -4,6 +4,7 @@
 package sched
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/pengine/status"
@@ -69,10 +70,16 @@ func (r *rsc) mayBeActiveOn(n *node) bool {
 	return r.isDiscoverable(n) && !r.s.c.IsRecordedStopped(r.Resource, n)
 }
 
+// isUnreachable reports whether a remote node may hide resources, and can be neither probed nor fenced
+// because it is in maintenance.
+func (s *scheduler) isUnreachable(n *node) bool {
+	return s.c.Options.FencingEnabled && n.Maintenance && s.mayHideResources(n)
+}
+
 // blockHiddenResources keeps the resources that may be running on a disconnected remote node in
-// maintenance from becoming active elsewhere. Such a node can be neither probed nor fenced.
+// maintenance from becoming active elsewhere.
 func (s *scheduler) blockHiddenResources(n *node) {
-	if !s.c.Options.FencingEnabled || !n.Maintenance || !s.mayHideResources(n) {
+	if !s.isUnreachable(n) {
 		return
 	}
 	for _, top := range s.rscs {
@@ -106,12 +113,14 @@ func (s *scheduler) probeBeforeDisconnecting() {
 
 // probeBeforePromoting makes the promotion of a clone instance wait for the clone's probes on
 // remote nodes that are not connected yet. Another instance may already be promoted on such a node.
+// In a bundle, the probes of the containers count too.
 // The ordering is omitted if the node's connection itself waits for the promotion.
 func (s *scheduler) probeBeforePromoting() {
 	probes := map[*rsc][]*action{}
 	for _, a := range s.actions {
 		if a.rsc != nil && a.isProbe() && a.belongsInGraph() && a.node.Remote && !a.is(beforeReconnect) {
-			probes[a.rsc.top()] = append(probes[a.rsc.top()], a)
+			owner := cmp.Or(a.rsc.containedResource(), a.rsc).top()
+			probes[owner] = append(probes[owner], a)
 		}
 	}
 	if len(probes) == 0 || !s.c.IsRunByQuorate() {

@@ -63,7 +63,7 @@ func (s *scheduler) awaitHiddenDependents() {
 		}
 		for _, top := range s.rscs {
 			for _, r := range top.primitives() {
-				if proof := r.proofOfStateOn(n); proof != nil {
+				for _, proof := range r.proofsOfStateOn(n) {
 					r.holdPrerequisites(needs.of(r), proof)
 				}
 			}
@@ -71,21 +71,37 @@ func (s *scheduler) awaitHiddenDependents() {
 	}
 }
 
-// proofOfStateOn returns the probe or fencing in the graph that ends the doubt whether a primitive runs on
-// a remote or guest node. It returns nil if there is no doubt, or no such action.
-func (r *rsc) proofOfStateOn(n *node) *action {
+// proofsOfStateOn returns the actions in the graph that end the doubt whether a primitive runs on a remote
+// or guest node. It returns nil if there is no doubt, or no such action.
+func (r *rsc) proofsOfStateOn(n *node) []*action {
 	if r.knownOn(n) || !r.mayBeActiveOn(n) {
 		return nil
 	}
 	if f := r.s.fencingOf(n); f != nil && f.belongsInGraph() {
-		return f
+		return []*action{f}
 	}
 	for _, a := range r.findTask(taskMonitor, n, true) {
 		if a.isProbe() && a.belongsInGraph() {
-			return a
+			return []*action{a}
 		}
 	}
-	return nil
+	if !n.IsGuest() {
+		return nil
+	}
+	return r.s.of[n.Connection.Launcher].actionsEnding()
+}
+
+// actionsEnding returns the actions in the graph after which a container is known to be down: its stops,
+// the fencing of its lost hosts, and its probes if it is not known to be active.
+func (r *rsc) actionsEnding() []*action {
+	steps, _ := r.actionsProvingStopped()
+	for _, stop := range r.interruptions() {
+		if stop.is(pseudo) {
+			stop = r.s.fencingOf(stop.node)
+		}
+		steps = append(steps, stop)
+	}
+	return slices.DeleteFunc(steps, func(a *action) bool { return a == nil || !a.belongsInGraph() })
 }
 
 // holdPrerequisites orders the stops and demotions of the prerequisites of r after an action, unless that

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	"github.com/beevik/etree"
@@ -297,6 +298,10 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 		n.Online, n.RemoteReset = false, false
 	case host != nil && !host.Online && host.Unclean:
 		n.Online, n.RemoteReset = false, true
+		if c.WasInUse(n) && !slices.Contains(l.ActiveOn, host) {
+			// A bundle's container may run elsewhere, and then the fencing of the holder does not end it.
+			c.FenceNode(n, "the holder of its connection is lost", false)
+		}
 	}
 }
 
