@@ -16,8 +16,11 @@ import (
 	"github.com/beevik/etree"
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/crmd"
@@ -101,10 +104,28 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 		case "cluster-id", "name", "quorum":
 			return o.queryLocalNode(ctx, io, c)
 		case "remove":
-			return c.RemoveNode(ctx, o.arg)
+			return removeNode(ctx, io, c, o.arg)
 		}
 		return o.queryPeers(ctx, io, c)
 	})
+}
+
+// removeNode makes the controllers forget a node, and deletes its entry from the configuration. The
+// DC deletes the entry too, but nobody waits for that write, and it is not made during an election.
+func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
+	if err := c.RemoveNode(ctx, name); err != nil {
+		return err
+	}
+	store, err := cibsource.Open(io)
+	if err == nil {
+		defer func() { _ = store.Close() }()
+		path := "/cib/configuration/nodes/node[@uname=" + xpath.Literal(name) + "]"
+		_, err = store.Do(ctx, cib.Request{Op: cib.OpDelete, XPath: path, Client: "crm_node"})
+	}
+	if err != nil {
+		return cibsource.Failed("crm_node: Could not remove "+name+" from the CIB", err)
+	}
+	return nil
 }
 
 // queryLocalNode implements the crm_node options --cluster-id, --name and --quorum.
