@@ -73,12 +73,14 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 }
 
 // sendWithRetry sends a CIB write, and retries as long as the outcome is unknown. The request ID
-// prevents the write from being applied twice.
+// prevents the write from being applied twice. A retry that the daemon did not get to leaves the
+// outcome of the earlier attempt unknown.
 func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
-	for range writeTries {
+	for try := range writeTries {
 		res, err = store.Do(ctx, req)
-		if cib.OutcomeOf(err) != cib.OutcomeOpen {
+		outcome := cib.OutcomeOf(err)
+		if unknown := outcome == cib.OutcomeOpen || outcome == cib.OutcomeLater && try > 0; !unknown {
 			return res, err
 		}
 		if !feed.Pause(ctx, tick, nil) {
@@ -96,7 +98,10 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
 	if diff == nil {
-		return was.Epoch, nil
+		// The CIB may have the change from an attempt that was never acknowledged, so write anyway.
+		empty := document.Compact(document.New("diff", "format", "2"))
+		_, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: empty})
+		return was.Epoch, err
 	}
 	version := document.Child(diff, "version")
 	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
