@@ -298,8 +298,11 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// automaticProperties are the cluster properties that the DC writes into every document.
-var automaticProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"}
+// automaticPairs are the cluster properties and node attributes that the controllers write even
+// into an empty document.
+var automaticPairs = []string{
+	"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name", "self-fence-watchdog", "self-fence-sbd",
+}
 
 // isConfigured reports whether an administrator or any program other than the controller has
 // written to a document. It looks only at the content, so it also works for documents that other
@@ -310,9 +313,9 @@ func isConfigured(root *etree.Element) bool {
 	}
 	for e := range document.All(document.Child(root, "configuration"), "") {
 		switch e.Tag {
-		case "configuration", "crm_config", "cluster_property_set", "nodes", "node", "resources", "constraints":
+		case "configuration", "crm_config", "cluster_property_set", "nodes", "node", "instance_attributes", "resources", "constraints":
 		case "nvpair":
-			if !slices.Contains(automaticProperties, document.Get(e, "name")) {
+			if !slices.Contains(automaticPairs, document.Get(e, "name")) {
 				return true
 			}
 		default:

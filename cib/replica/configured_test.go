@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A controller that watches SBD disks writes a self-fencing record even into an empty CIB. That
+// CIB must still lose against one that an administrator has configured.
+func TestSelfFencingRecordIsNotConfiguration(t *testing.T) {
+	for name, want := range map[string]bool{"self-fence-sbd": false, "self-fence-watchdog": false, "standby": true} {
+		root, err := document.Parse([]byte(`<cib update-client="crmd"><configuration><nodes><node id="1" uname="node1">` +
+			`<instance_attributes id="s"><nvpair id="p" name="` + name + `" value="true"/></instance_attributes>` +
+			`</node></nodes></configuration></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if isConfigured(root) != want {
+			t.Errorf("with the attribute %s, the document counts as configured: %t", name, !want)
+		}
+	}
+}
