@@ -122,9 +122,7 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	if len(nodes.Child) == 0 {
-		return nil // there is nothing to change or delete
-	}
+	// Send even an empty request, because only a write protects the state that was found in a merge.
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
 	return err

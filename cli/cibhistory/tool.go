@@ -160,6 +160,11 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 		if err != nil {
 			return withExitCode(err)
 		}
+		if diff == nil && !c.dry {
+			if err := cibsource.Confirm(ctx, store, "quorate"); err != nil {
+				return cibsource.Failed("quorate cib: undo", err)
+			}
+		}
 		if diff == nil {
 			c.io.Printf("Nothing to undo: the change to %d.%d is no longer in effect\n", version.AdminEpoch, version.Epoch)
 			return nil

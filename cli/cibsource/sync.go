@@ -10,11 +10,14 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
 )
 
 // Sync waits until the copy of the CIB that a store reads has every acknowledged write. A query
 // alone may return an outdated copy, for example while the cluster starts. A command must therefore
-// call Sync before a query from which it computes a change, or concludes that none is needed.
+// call Sync before a query from which it computes a change. If it concludes that none is needed, it
+// must also call [Confirm].
 func Sync(ctx context.Context, store cib.Store, client string) error {
 	req := cib.Request{Op: cib.OpSync, Client: client}
 	_, err := store.Do(ctx, req)
@@ -35,4 +38,48 @@ func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Ele
 		return nil, err
 	}
 	return Read(ctx, store)
+}
+
+// Confirm sends a configuration write that changes nothing. A command calls it before it reports
+// success without having written anything. The state that the command has found may have been written
+// without quorum, and only an acknowledged write protects it in a merge. [Sync] cannot do that,
+// because merely reading an outdated CIB would then make it outrank the other nodes' writes.
+func Confirm(ctx context.Context, store cib.Store, client string) error {
+	return sendPatch(ctx, store, client, emptyPatch())
+}
+
+// editTries limits how often [Edit] starts over because of concurrent changes.
+const editTries = 20
+
+// Edit lets a callback change the configuration in a copy of the latest CIB, and writes the
+// difference, even if there is none (see [Confirm]). If another client changes the configuration
+// first, Edit starts over, so that it never overwrites that change. It returns the callback's error
+// as it is.
+func Edit(ctx context.Context, store cib.Store, client string, edit func(root *etree.Element) error) error {
+	for try := 1; ; try++ {
+		root, err := ReadLatest(ctx, store, client)
+		if err != nil {
+			return err
+		}
+		next := document.Clone(root)
+		if err := edit(next); err != nil {
+			return err
+		}
+		diff := patch.Make(root, next)
+		if diff == nil {
+			diff = emptyPatch()
+		}
+		patch.IgnoreStatusVersion(diff, root)
+		err = sendPatch(ctx, store, client, diff)
+		if refusal, ok := errors.AsType[*cib.Error](err); !ok || refusal.Code != cib.CodeOld || try == editTries {
+			return err
+		}
+	}
+}
+
+func emptyPatch() *etree.Element { return document.New("diff", "format", "2") }
+
+func sendPatch(ctx context.Context, store cib.Store, client string, diff *etree.Element) error {
+	_, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: client})
+	return err
 }

@@ -351,6 +351,9 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	}
 	places := []attrs.Place{place}
 	if f.pattern != "" {
+		if len(pairs) == 0 {
+			return f.confirm(ctx, store)
+		}
 		places = nil
 		for _, nv := range pairs {
 			one := place
@@ -370,6 +373,14 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 		}
 	}
 	return nil
+}
+
+// confirm ends a change whose pattern matches nothing. See [cibsource.Confirm].
+func (f *attrFlags) confirm(ctx context.Context, store cib.Store) error {
+	if f.scope == "status" {
+		return nil
+	}
+	return operationError("crm_attribute", cibsource.Confirm(ctx, store, "crm_attribute"))
 }
 
 // updateError converts the error from an update into the tool's usual message.
@@ -443,6 +454,9 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 			return err
 		}
 		return remove(place, pairs...) // even if nothing matches, because the local copy may be outdated
+	}
+	if len(pairs) == 0 {
+		return f.confirm(ctx, store)
 	}
 	for _, nv := range pairs {
 		place.ID, place.Name = document.ID(nv), document.Get(nv, "name")

@@ -38,8 +38,10 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	switch {
 	case err != nil:
 		return nil, &cib.Error{Code: cib.CodeError, Op: cib.OpApplyPatch, Msg: err.Error()}
-	case own == nil:
+	case own == nil && onlyChangesNodeStates(diff):
 		return nil, nil
+	case own == nil:
+		return nil, cibsource.Confirm(ctx, store, "cibadmin")
 	}
 	return document.Compact(own), nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/value"
@@ -75,9 +76,26 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 		if sh.interactive || mode.dry || mode.confirm > 0 {
 			sh.info("there is nothing to commit")
 		}
-		return nil
+		if mode.dry {
+			sh.session.edited = false // the end of the session must not write either
+		}
+		return sh.confirmEdits(ctx)
 	}
 	return sh.commitAs(ctx, mode)
+}
+
+// confirmEdits takes the place of a commit if the session's edits have changed nothing.
+func (sh *shell) confirmEdits(ctx context.Context) error {
+	if !sh.session.edited {
+		return nil
+	}
+	sh.session.edited = false
+	return sh.confirmUnchanged(ctx)
+}
+
+// confirmUnchanged has the CIB acknowledge its present configuration. See [cibsource.Confirm].
+func (sh *shell) confirmUnchanged(ctx context.Context) error {
+	return sh.withCIB(func(store cib.Store) error { return cibsource.Confirm(ctx, store, "crm") })
 }
 
 // commitAs sends the session's changes to the cluster and then reloads the configuration.
@@ -206,7 +224,7 @@ func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode co
 func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) error {
 	diff := patch.Make(now, next)
 	if diff == nil {
-		return nil
+		return sh.confirmUnchanged(ctx)
 	}
 	version := document.Child(diff, "version")
 	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version

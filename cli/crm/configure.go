@@ -32,6 +32,8 @@ type session struct {
 	awaitsConfirmation bool
 	// upToDate is true if the configuration had every acknowledged write when it was read.
 	upToDate bool
+	// edited is true if an editing command has succeeded since the last commit, even without effect.
+	edited bool
 }
 
 // configureLevel returns the configure level. It has one command for each kind of object, plus the
@@ -199,19 +201,22 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// updateSession must be called before each edit. The session may have begun with an outdated copy of
-// the CIB, and an edit that does not change that copy would not be committed.
-func (sh *shell) updateSession(ctx context.Context) error {
-	if sh.session.upToDate {
-		return nil
+// editSession runs an edit of the session's configuration. It first updates a session that began with
+// an outdated copy of the CIB, because an edit that does not change that copy would not be committed.
+// If confirm is set, the CIB must acknowledge the edit even if it changes nothing.
+func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
+	s := sh.session // the edit may commit, which starts a new session
+	if !s.upToDate {
+		now, err := sh.loadLatestCIB(ctx)
+		if err != nil {
+			return err
+		}
+		sh.rebaseSessionOn(now)
+		s.upToDate = true
 	}
-	now, err := sh.loadLatestCIB(ctx)
-	if err != nil {
-		return err
-	}
-	sh.rebaseSessionOn(now)
-	sh.session.upToDate = true
-	return nil
+	err := edit()
+	s.edited = s.edited || confirm && err == nil
+	return err
 }
 
 // hasPendingChanges reports whether there are uncommitted changes.
@@ -249,7 +254,7 @@ func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 // or discard.
 func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
-		return nil
+		return sh.confirmEdits(ctx)
 	}
 	if sh.session.noAutoCommit && !sh.interactive || sh.interactive && sh.deny {
 		sh.info("the pending changes were dropped")
@@ -409,13 +414,21 @@ func refresh(ctx context.Context, sh *shell, _ []string) error {
 
 // send executes a request on the CIB.
 func (sh *shell) send(ctx context.Context, req cib.Request) error {
+	req.Client = "crm"
+	return sh.withCIB(func(store cib.Store) error {
+		_, err := store.Do(ctx, req)
+		return err
+	})
+}
+
+// withCIB calls a function with the CIB in use, and converts its error into the shell's message.
+func (sh *shell) withCIB(f func(cib.Store) error) error {
 	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = store.Close() }()
-	req.Client = "crm"
-	if _, err = store.Do(ctx, req); err != nil {
+	if err = f(store); err != nil {
 		return exit.Errorf(cibsource.Code(err), "%s", cibsource.Words(err))
 	}
 	return nil

@@ -98,10 +98,7 @@ func runRecipe(ctx context.Context, sh *shell, args []string) error {
 // leaves them pending instead.
 func (sh *shell) addService(ctx context.Context, text string, overwrite bool) error {
 	add := func() error {
-		if err := sh.updateSession(ctx); err != nil {
-			return err
-		}
-		return addObjects(sh.session.conf, text, overwrite)
+		return sh.editSession(ctx, true, func() error { return addObjects(sh.session.conf, text, overwrite) })
 	}
 	if sh.session != nil {
 		return add()

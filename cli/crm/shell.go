@@ -144,9 +144,8 @@ func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err
 		}
 	}
 	if c.edits {
-		if err := sh.updateSession(ctx); err != nil {
-			return err
-		}
+		// A user who leaves the editor without a change has only read the configuration.
+		return sh.editSession(ctx, c.name != "edit", func() error { return c.run(ctx, sh, args) })
 	}
 	return c.run(ctx, sh, args)
 }

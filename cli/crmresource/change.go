@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
@@ -46,19 +47,28 @@ func (k *invocation) setProperty() error {
 // setElement implements the --element option. It sets or deletes an XML attribute of the resource's
 // element, such as <primitive>.
 func (k *invocation) setElement(remove bool) error {
-	e := document.Clone(k.configXML(k.r))
-	if e == nil {
+	known := k.configXML(k.r)
+	if known == nil {
 		return notFound("Resource '%s' not found", k.o.resource)
 	}
+	err := cibsource.Edit(k.ctx, k.store, "crm_resource", func(root *etree.Element) error {
+		switch e := document.ByID(document.Section(root, "resources"), known.Tag, document.ID(known)); {
+		case e == nil:
+			return &cib.Error{Code: cib.CodeNoSuch, Msg: exit.NoSuch.String()}
+		case remove:
+			document.Unset(e, k.o.arg)
+		default:
+			document.Set(e, k.o.arg, k.o.value)
+		}
+		return nil
+	})
+	if err != nil {
+		return cibError(err)
+	}
+	k.written = true
 	told := "Set attribute: name=" + k.o.arg + " value=" + k.o.value
 	if remove {
-		document.Unset(e, k.o.arg)
 		told = "Deleted attribute: " + k.o.arg
-	} else {
-		document.Set(e, k.o.arg, k.o.value)
-	}
-	if err := k.write(cib.Request{Op: cib.OpReplace, Section: "resources", Data: document.Compact(e)}); err != nil {
-		return err
 	}
 	k.printProgress("%s", told)
 	return nil

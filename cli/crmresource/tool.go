@@ -61,6 +61,7 @@ type invocation struct {
 	// removed holds the IDs of the constraints that this command has already deleted. They are
 	// tracked here because the tool's copy of the CIB is not updated.
 	removed []string
+	written bool // the CIB has acknowledged a write of this command
 }
 
 // options holds the parsed command line.
@@ -310,7 +311,19 @@ func (k *invocation) do(v verb) error {
 			return notFound("Node '%s' not found", k.o.node)
 		}
 	}
-	return v.run(k)
+	return k.runAndConfirm(v)
+}
+
+// runAndConfirm runs a command. If an editing command finds nothing to change, the CIB must still
+// acknowledge the configuration that the command has found.
+func (k *invocation) runAndConfirm(v verb) error {
+	if err := v.run(k); err != nil || !v.edits || k.written {
+		return err
+	}
+	if err := cibsource.Confirm(k.ctx, k.store, "crm_resource"); err != nil {
+		return cibError(err)
+	}
+	return nil
 }
 
 func notFound(format, what string) error {
@@ -388,6 +401,7 @@ func (k *invocation) write(req cib.Request) error {
 	if _, err := k.store.Do(k.ctx, req); err != nil {
 		return cibError(err)
 	}
+	k.written = true
 	return nil
 }
 

@@ -12,10 +12,8 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
@@ -39,31 +37,20 @@ func editCIB(ctx context.Context, io *cli.IO, edit func(root *etree.Element) err
 		return cibsource.Failed("stonith_admin: Could not connect to the CIB", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, err := cibsource.ReadLatest(ctx, store, "stonith_admin")
-	if err != nil {
-		return cibsource.Failed("stonith_admin: Could not read the CIB", err)
-	}
-	if document.Section(root, "resources") == nil {
-		return exit.Errorf(exit.InsufficientPriv,
-			"stonith_admin: this user is not allowed to read the resources section of the CIB")
-	}
-	next := document.Clone(root)
-	if err := edit(next); err != nil {
-		return err
-	}
-	diff := patch.Make(root, next)
-	if diff == nil {
-		return nil
-	}
-	patch.WithoutVersions(diff)
-	if _, err := store.Do(ctx, cib.Request{
-		Op:     cib.OpApplyPatch,
-		Data:   document.Compact(diff),
-		Client: "stonith_admin",
-	}); err != nil {
+	var refusal error
+	err = cibsource.Edit(ctx, store, "stonith_admin", func(root *etree.Element) error {
+		if document.Section(root, "resources") == nil {
+			refusal = exit.Errorf(exit.InsufficientPriv,
+				"stonith_admin: this user is not allowed to read the resources section of the CIB")
+		} else {
+			refusal = edit(root)
+		}
+		return refusal
+	})
+	if err != nil && refusal == nil {
 		return cibsource.Failed("stonith_admin: Could not change the CIB", err)
 	}
-	return nil
+	return err
 }
 
 // register adds a device, or replaces one that this tool registered earlier.

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cibsource_test
+
+import (
+	"bytes"
+	"context"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+func isWrite(req cib.Request) bool { return req.Op != cib.OpQuery && req.Op != cib.OpSync }
+
+// An overtakenStore applies another client's write just before the first write that it receives.
+type overtakenStore struct {
+	cib.Store
+	other chan cib.Request
+}
+
+func (s *overtakenStore) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
+	if isWrite(req) && len(s.other) > 0 {
+		if res, err := s.Store.Do(ctx, <-s.other); err != nil {
+			return res, err
+		}
+	}
+	return s.Store.Do(ctx, req)
+}
+
+// Another client changes the same element between a command's query and its write. Both changes
+// are acknowledged, so the CIB must have both.
+func TestCommandsKeepConcurrentChangeOfSameElement(t *testing.T) {
+	const (
+		config = `<configuration><resources><primitive id="db" class="lsb" type="x" description="old"/></resources>` +
+			`<fencing-topology><fencing-level id="l" target="node1" index="1" devices="pdu1"/></fencing-topology></configuration>`
+		stop = `<primitive id="db"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive>`
+	)
+	for _, tc := range []struct{ line, other, want string }{
+		{"stonith_admin --register-level node1 --index 1 --device pdu3", `<fencing-level id="l" devices="pdu1,pdu2"/>`, `"pdu1,pdu2,pdu3"`},
+		{"crm_resource -r db --element -p description -v new", stop, `"new"><meta_attributes`},
+		{"crm_resource -r db --element -d description", stop, `type="x"><meta_attributes`},
+	} {
+		t.Run(tc.line, func(t *testing.T) {
+			store := &overtakenStore{Store: storeWith(t, config), other: make(chan cib.Request, 1)}
+			store.other <- cib.Request{Op: cib.OpModify, Section: "configuration", Data: []byte(tc.other)}
+			if out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, tc.line, ""); code != 0 {
+				t.Fatalf("exit code %d: %s", code, out)
+			}
+			res, err := store.Do(t.Context(), cib.Request{Op: cib.OpQuery})
+			if err != nil || !bytes.Contains(bytes.Join(bytes.Fields(res.Output), nil), []byte(tc.want)) {
+				t.Errorf("the CIB lacks %s (error: %v):\n%s", tc.want, err, res.Output)
+			}
+		})
+	}
+}
