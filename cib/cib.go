@@ -78,7 +78,8 @@ type Request struct {
 	// running and all nodes run a release that supports IDs.
 	ID string
 	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon
-	// as a majority of the replicas have applied it in memory.
+	// as a majority of the replicas have applied it in memory. An [OpSync] with HeldOnly does not wait
+	// for absent replicas either: it fails with CodeOld if this node's copy may lack their writes.
 	HeldOnly bool
 }
 

@@ -115,7 +115,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 		return
 	}
 	if o != nil {
-		o.applied, o.pos, o.result, o.err = true, c.applied, res, err
+		o.applied, o.pos, o.result, o.err = true, c.applied, res, cmp.Or(err, c.checkSync(&m))
 		if durable {
 			o.effect, o.persist, o.quorate = eff, c.persisted, c.hadQuorum && c.hasTerms()
 			o.unconfirmed = c.hasTerms() && !c.writesInTerm(c.self) && c.standingOf(c.self) != standingNone

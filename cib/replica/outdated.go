@@ -16,7 +16,11 @@ type freshness struct {
 	// of the group or is excluded from it, and when a member's node leaves the ring. Quorum views
 	// alone would not be enough, because a slow reader may never see the one that lacks quorum.
 	upToDate bool
-	waited   int // ticks for which a write has waited for the other replicas
+	// The hadAllWrites flag is set if the replica has been in a group that is entitled to a term,
+	// and has neither lost quorum nor dropped out of the group since. Unlike upToDate, it needs no
+	// disk and outlasts the loss of a member, because recovery depends on it.
+	hadAllWrites bool
+	waited       int // ticks for which a write has waited for the other replicas
 }
 
 // mayBeOutdated reports whether a replica outside the group may have a newer document. That is
@@ -45,4 +49,14 @@ func (c *Core) checkOutdatedTimeout() {
 		}
 	}
 	c.answerCompletedWrites()
+}
+
+// checkSync returns an error for a HeldOnly cib_sync request if the document may lack acknowledged
+// writes. Such a request cannot wait for the other replicas as a durable one does, because a
+// controller's other writes are queued behind it. Only the origin calls checkSync.
+func (c *Core) checkSync(m *message) error {
+	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() || c.fresh.hadAllWrites {
+		return nil
+	}
+	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
 }

@@ -41,6 +41,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.ring = &report
 	c.lostQuorum = c.lostQuorum || !view.Quorate
 	c.fresh.upToDate = c.fresh.upToDate && view.Quorate
+	c.fresh.hadAllWrites = c.fresh.hadAllWrites && view.Quorate
 	if view.Ring.Seq > c.ringID.Seq {
 		c.ringID = view.Ring
 		c.checkpoint()
@@ -66,6 +67,9 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	}
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
+	if c.standingOf(c.self) > standingWeak && c.ring != nil && c.ring.Quorate {
+		c.fresh.hadAllWrites = true
+	}
 	if now := c.standingOf(c.self); now != own {
 		c.hadQuorum = now > standingNone || now == standingUnknown && c.hadQuorum
 		c.requireNewStamps()

@@ -116,7 +116,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 
 // hasCurrentRecords reports whether this node's CIB is recent enough to accept the result of an order on the
 // evidence of a self-fencing record. The CIB daemon may be down or hung while the target retracts its record.
-func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool { return !l.Stale && l.hasConfigurationOf(f) }
+func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool {
+	return !l.Stale && l.hasConfigurationOf(f) && !l.mayLackWrites()
+}
 
 // isReliedOn reports whether other nodes may rely on this node to fence itself by method m.
 func (l *Node) isReliedOn(m method) bool {

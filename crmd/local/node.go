@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/messaging"
 )
 
 // A Node is the part of the controller that runs on every node, whether or not it is the DC.
@@ -84,6 +85,10 @@ func (l *Node) Answered(t step.Token, callID int, err error) {
 // history with the CIB. Without the comparison, a lost result would never be written,
 // because the executor reports only changes.
 func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
+	if t != 0 && t == l.records.check.token {
+		l.onCIBChecked(v, err)
+		return
+	}
 	then, ours := l.writes[t]
 	delete(l.writes, t)
 	if ours && err != nil && !view.NoSuch(err) {
@@ -99,6 +104,7 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 // may lack this node's latest writes. The node cannot wait for the DC to request a comparison,
 // because the DC does so only if the DC's own CIB was replaced.
 func (l *Node) CIBReplaced() {
+	l.records.check.ring = messaging.RingID{} // check the new CIB too
 	l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 }
 

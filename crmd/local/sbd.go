@@ -191,6 +191,8 @@ func (l *Node) SentInVain(id string) error {
 	for _, p := range l.mailbox.pills {
 		switch {
 		case p.run.ID != id:
+		case l.mayLackWrites():
+			return fmt.Errorf("%s cannot rely on %s to watch the SBD disks, because %s", l.name, p.run.Target, whyOutdated)
 		case !l.hasCurrentRecords(&p.run):
 			return fmt.Errorf("the CIB of %s is too old to show that %s watches the SBD disks", l.name, p.run.Target)
 		default:

@@ -37,6 +37,7 @@ type selfFencing struct {
 	// reliedOn holds the self-fencing methods that other nodes may expect this node to use.
 	reliedOn map[method]bool
 	writes   map[recordKey]*recordWrite // the latest write of each record
+	check    cibCheck
 }
 
 type recordKey struct {
@@ -61,6 +62,11 @@ func (l *Node) SyncRecords() {
 	l.syncOwnRecord(byWatchdog, l.wantedWatchdogRecord())
 	l.syncOwnRecord(bySBD, l.wantedSBDRecord())
 	inUse := l.syncPeerRecords() || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
+	if inUse {
+		l.checkCIB()
+	} else {
+		l.records.check = cibCheck{}
+	}
 	if inUse && !l.records.timerSet {
 		l.records.timerSet = true
 		l.Emit(step.SetTimer{Name: timerRecords, At: l.Now.Mono + feedInterval})

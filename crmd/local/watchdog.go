@@ -361,6 +361,9 @@ func (l *Node) AwaitWatchdogs() {
 			}
 			l.watchdog.timedOutWaits[w.run.Target] = w.away
 			ran.Why = "the watchdog of " + w.run.Target + " may need " + w.lasts.String() + "; the next attempt continues the wait"
+			if l.mayLackWrites() {
+				ran.Why = l.name + " cannot rely on the watchdog of " + w.run.Target + ", because " + whyOutdated
+			}
 			ran.Cause = string(fencing.TimedOut)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
