@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 )
@@ -97,10 +98,11 @@ func (l *Node) evidence(m method, uuid string) string {
 
 // checkSelfFencing returns an error unless there is evidence that node n fences itself by method m.
 // The node_state element can refute the self-fencing record, because an administrator may have
-// restored an old record from a backup.
+// restored an old record from a backup. A retraction that this node has yet to write counts too.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	evidence := l.evidence(m, n.UUID())
-	denied := evidence == recordRetracted || l.reportedRecord(m, n.UUID()) == recordRetracted
+	denied := evidence == recordRetracted || l.reportedRecord(m, n.UUID()) == recordRetracted ||
+		n.ID != l.Cfg.Self && l.hasLeftResourcesBehind(n)
 	switch {
 	case denied && m == byWatchdog:
 		return fmt.Errorf("%s has no watchdog that is armed", n.Name)
@@ -112,6 +114,19 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		return fmt.Errorf("there is no record that %s arms a watchdog: start its stack, or confirm that it is down", n.Name)
 	}
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
+}
+
+// hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources
+// active. An exit from before this controller started is visible only in the CIB.
+func (l *Node) hasDetached(n *peer.Node) bool {
+	r := l.Record(n)
+	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
+}
+
+// hasLeftResourcesBehind reports whether a node has stopped fencing itself, although it may still run resources.
+func (l *Node) hasLeftResourcesBehind(n *peer.Node) bool {
+	r, detached := l.Record(n), l.hasDetached(n)
+	return detached && l.Runs(n.UUID()) || (detached || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID())
 }
 
 // hasCurrentRecords reports whether this node's CIB is recent enough to accept the result of an order on the

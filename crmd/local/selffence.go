@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
@@ -173,17 +171,10 @@ func (l *Node) isEnabled(m method) bool {
 	return l.canUseWatchdogs()
 }
 
-// hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources
-// active. An exit from before this controller started is visible only in the CIB.
-func (l *Node) hasDetached(n *peer.Node) bool {
-	r := l.Record(n)
-	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
-}
-
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
 	switch version := l.Speakers.NewestOf(n.Member); {
-	case l.hasDetached(n) && l.Runs(n.UUID()), (l.hasDetached(n) || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID()):
+	case l.hasLeftResourcesBehind(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
 		// It is safe to set the self-fencing record of an absent node that runs nothing, because
