@@ -89,8 +89,9 @@ func (sh *shell) confirmEdits(ctx context.Context) error {
 	if !sh.session.edited {
 		return nil
 	}
-	sh.session.edited = false
-	return sh.confirmUnchanged(ctx)
+	err := sh.confirmUnchanged(ctx)
+	sh.session.edited = err != nil
+	return err
 }
 
 // confirmUnchanged has the CIB acknowledge its present configuration. See [cibsource.Confirm].
