@@ -54,3 +54,25 @@ func TestCommandsKeepConcurrentChangeOfSameElement(t *testing.T) {
 		})
 	}
 }
+
+// A restrictedStore makes every request as the user "u".
+type restrictedStore struct{ cib.Store }
+
+func (s restrictedStore) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
+	req.User = "u"
+	return s.Store.Do(ctx, req)
+}
+
+// A user who may read only one resource does not see the version numbers in the document.
+func TestRestrictedUserCanEditElement(t *testing.T) {
+	store := restrictedStore{storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
+		`<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set></crm_config>`+
+		`<resources><primitive id="hidden" class="lsb" type="x"/><primitive id="db" class="lsb" type="x"/></resources>`+
+		`<acls><acl_role id="r"><acl_permission id="p" kind="write" reference="db"/></acl_role>`+
+		`<acl_target id="u"><role id="r"/></acl_target></acls></configuration>`)}
+	out, code := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm_resource -r db --element -p description -v new", "")
+	res, err := store.Store.Do(t.Context(), cib.Request{Op: cib.OpQuery})
+	if code != 0 || err != nil || !bytes.Contains(res.Output, []byte(`"new"`)) || !bytes.Contains(res.Output, []byte(`"hidden"`)) {
+		t.Errorf("exit code %d, error %v: %s\n%s", code, err, out, res.Output)
+	}
+}

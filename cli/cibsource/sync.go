@@ -57,7 +57,7 @@ const editTries = 20
 // as it is.
 func Edit(ctx context.Context, store cib.Store, client string, edit func(root *etree.Element) error) error {
 	for try := 1; ; try++ {
-		root, err := ReadLatest(ctx, store, client)
+		root, err := readWithVersion(ctx, store, client)
 		if err != nil {
 			return err
 		}
@@ -75,6 +75,24 @@ func Edit(ctx context.Context, store cib.Store, client string, edit func(root *e
 			return err
 		}
 	}
+}
+
+// readWithVersion is like [ReadLatest], but the document has its version numbers even if ACLs hide
+// the attributes of its root.
+func readWithVersion(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
+	if err := Sync(ctx, store, client); err != nil {
+		return nil, err
+	}
+	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery})
+	if err != nil {
+		return nil, err
+	}
+	root, err := document.Parse(res.Output)
+	if err != nil {
+		return nil, err
+	}
+	document.SetVersions(root, res.Version.AdminEpoch, res.Version.Epoch, res.Version.NumUpdates)
+	return root, nil
 }
 
 func emptyPatch() *etree.Element { return document.New("diff", "format", "2") }
