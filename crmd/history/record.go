@@ -65,7 +65,7 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 	if key, err := graph.ParseKey(op.UserData); err == nil {
 		targetRC = key.TargetRC
 	}
-	task := recordedTask(op.Action, res.Status)
+	task := recordedTask(res)
 	if task == "notify" && res.Status != lrmd.StatusPending {
 		// The result of a notification is always recorded as success.
 		res.ExitCode, res.Status, res.ExitReason = lrmd.ExitCode(0), lrmd.StatusDone, ""
@@ -98,12 +98,13 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 }
 
 // recordedTask returns the operation name to record. A reload is recorded as a start with
-// new parameters, or as a monitor if it did not complete.
-func recordedTask(action string, st lrmd.OpStatus) string {
-	if action != "reload" && action != "reload-agent" {
-		return action
-	}
-	if st == lrmd.StatusDone {
+// new parameters, or as a monitor if it did not complete. A reload whose agent is missing or cannot
+// take the parameters is a failed start too, because a probe with that result means "stopped".
+func recordedTask(res lrmd.Result) string {
+	switch {
+	case !res.Op.IsReload():
+		return res.Op.Action
+	case res.Status == lrmd.StatusDone, res.ExitCode == outcome.NotInstalled, res.ExitCode == outcome.InvalidParam:
 		return "start"
 	}
 	return "monitor"
