@@ -185,6 +185,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
 	r.annotate(res, records)
+	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)
 	n.copyInstance(r)
@@ -309,6 +310,7 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		r.dropStaleMonitors()
 	}
 	n.KeepLocks(state)
+	n.DropClearedFailures(state)
 }
 
 // restoreResult adds an operation result to the history. If an old operation record describes the

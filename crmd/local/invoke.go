@@ -121,7 +121,6 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
 			delete(l.lastRequested, rsc)
 		}
-		delete(l.lastResults, rsc)
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
 		// An agent that is already running continues. Its pending record must never be
 		// missing from the CIB, or the DC could plan conflicting actions.
@@ -222,6 +221,9 @@ func (l *machine) prepare(op lrmd.Op) {
 			l.cancelOp(o.Resource, o.Action, o.Interval, func(error, int) {})
 			delete(r.Recurring, key)
 		}
+	}
+	if isActivating(op.Action) {
+		l.forgetDisplacedFailures(op.Resource)
 	}
 	if op.Interval > 0 {
 		// A later stop must cancel this monitor even if the monitor has no result yet.

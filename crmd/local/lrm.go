@@ -62,7 +62,8 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 // recordMissedResults records the results that arrived while the controller was not watching the
 // executor. A comparison of the executor's snapshot with the history would miss some results,
 // because a newer operation record replaces an older one. For example, a start replaces the
-// preceding probe.
+// preceding probe. For the same reason, a refresh leaves lastResults alone: the executor may keep a
+// result that the refresh has erased here, and that result must not be taken for a new one.
 func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.storeResult(res) || waited {

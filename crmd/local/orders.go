@@ -124,7 +124,7 @@ func (l *Node) OnFail(f *wire.Fail) {
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: "resource " + f.Resource + " is not known on " + m.name}})
 		return
 	}
-	m.calls++
+	// The failure shares the last call ID, because the executor gives the following ones to the recovery.
 	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
@@ -158,6 +158,7 @@ func (l *machine) keepsGuestKnown(rsc string) bool {
 }
 
 func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
+	l.forgetDisplacedFailures(rsc)
 	id := rsc + "_last_failure_0"
 	l.history.ForgetRecord(rsc, id)
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
@@ -171,5 +172,6 @@ func (l *Node) OnExpired(e *wire.Expired) {
 	}
 	if m.name == e.Node {
 		m.history.ForgetRecord(e.Resource, e.Resource+"_last_failure_0")
+		m.forgetDisplacedFailures(e.Resource)
 	}
 }

@@ -127,6 +127,15 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
+// forgetDisplacedFailures deletes the failures that later failures have displaced from a resource's
+// last_failure record. If such a monitor is still needed, the scheduler orders it again.
+func (l *machine) forgetDisplacedFailures(rsc string) {
+	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
+		l.history.ForgetRecord(rsc, id)
+		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, nil)
+	}
+}
+
 // discardReload removes the pending record of a reload whose resource needs a probe, and notifies the DC.
 func (l *machine) discardReload(op lrmd.Op) {
 	l.withdrawRecord(l.history.Know(op.Resource, op.Agent), op, func(v cib.Version, _ error) {

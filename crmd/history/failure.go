@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file decides which failures of a resource have a record.
+
+func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
+
+// displacedBy returns the record that has to be written along with a new record, if the new one
+// overwrites the failure of another monitor that is still failing. That failure moves to the
+// monitor's own record. The scheduler may not have seen it yet, and the executor does not report
+// the same result twice.
+func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
+	old := r.Records[r.failureID()]
+	key := document.Get(old, "operation_key")
+	monitor, runs := r.Recurring[key]
+	if !runs || monitor.UserData != document.Get(old, "transition-key") ||
+		document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
+		return nil
+	}
+	if own := r.Records[key]; own != nil && !IsPending(own) && status.NewerOp(own, old) > 0 {
+		return nil // the monitor has succeeded since
+	}
+	moved := document.Clone(old)
+	document.Set(moved, "id", key)
+	document.Set(moved, "crm-debug-origin", string(OriginRefresh)) // so that the DC does not count it again
+	return []*etree.Element{moved}
+}
+
+// DisplacedFailures returns the sorted IDs of the monitors' own records that hold a failure. It
+// returns nil if r is nil.
+func (r *Resource) DisplacedFailures() []string {
+	if r == nil {
+		return nil
+	}
+	var ids []string
+	for id, e := range r.Records {
+		succeeded := document.Get(e, "op-status") == "0" && document.Get(e, "rc-code") == strconv.Itoa(status.TargetRC(e))
+		if id != r.failureID() && status.HistoryInterval(e) > 0 && !IsPending(e) && !succeeded {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// DropClearedFailures removes the failures of one-shot operations that a node_state element shows
+// to have been cleared. The executor keeps the last result of each action, so [Node.Restore] finds
+// such failures again. A failure was cleared if the element lacks it but has a later operation.
+func (n *Node) DropClearedFailures(state *etree.Element) {
+	recorded := n.recorded(state)
+	for _, r := range n.resources {
+		failure := r.Records[r.failureID()]
+		if failure == nil || status.HistoryInterval(failure) > 0 || sameRun(failure, recorded[r.failureID()]) {
+			continue
+		}
+		for id, e := range r.Records { // any order: one match is enough
+			was := recorded[id]
+			if was != nil && document.Get(was, "transition-key") == document.Get(e, "transition-key") && follows(e, failure) {
+				delete(r.Records, r.failureID())
+				break
+			}
+		}
+	}
+}
+
+// follows reports whether the executor accepted the operation of record a after that of record b.
+// The latter must have a result.
+func follows(a, b *etree.Element) bool {
+	callA, _ := strconv.Atoi(document.Get(a, "call-id"))
+	callB, _ := strconv.Atoi(document.Get(b, "call-id"))
+	return IsPending(a) || callA > callB
+}

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", UserData: "1:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f"}
+
+// A stop ends just after the executor has forgotten the resource, so the executor keeps the result.
+// The result overtakes the answer to the refresh.
+func TestNewWatchDoesNotReplayAResultFromBeforeARefresh(t *testing.T) {
+	l := nodeRunning(t, orderedConfig)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
+	stopped, started := lrmd.Result{Op: stopOfFS, CallID: 1}, lrmd.Result{Op: startOfFS, CallID: 2}
+	l.Take()
+	l.forgetResource("fs", func(cib.Version, error) {})
+	forget := l.Take()[0].(step.ForgetRsc)
+	l.LRMResult(stopped)
+	l.Answered(forget.Token, 0, nil)
+	l.LRMResult(started)
+	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{stopped, started}})
+	if !l.isActive("fs") {
+		t.Error("the running resource is recorded as stopped")
+	}
+}
+
+func TestRecoveryIsNewerThanASimulatedFailure(t *testing.T) {
+	l := nodeRunning(t, orderedConfig, "fs", "ip", "web")
+	for _, rsc := range []string{"web", "ip", "fs"} {
+		l.OnFail(&wire.Fail{To: l.Cfg.Self, Resource: rsc})
+	}
+	r := l.history.Resource("fs")
+	if status.NewerOp(r.Last(), r.Records["fs_last_failure_0"]) != 0 {
+		t.Fatal("the failure was not recorded")
+	}
+	l.LRMResult(lrmd.Result{Op: stopOfFS, CallID: 4})
+	l.LRMResult(lrmd.Result{Op: startOfFS, CallID: 5})
+	if status.NewerOp(r.Last(), r.Records["fs_last_failure_0"]) <= 0 {
+		t.Error("the failure seems to follow the restart, so the resource would be restarted again")
+	}
+}
