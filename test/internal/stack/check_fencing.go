@@ -49,6 +49,10 @@ type fencingStatus struct {
 	// armedWithQuorum is set once the machine has fed its watchdog in a partition with quorum.
 	// Before that, the cluster cannot have a record of the watchdog.
 	armedWithQuorum bool
+	armed           bool // the watchdog is running
+	// failedToArm is set when the executor was not there to arm the watchdog. It is cleared when the
+	// machine feeds its watchdog as a healthy member, because only then can a quorum learn of it.
+	failedToArm bool
 
 	// incoming holds the latest migrate_to agent of each resource that has begun to migrate to the machine. The entry
 	// stays until an agent on the machine has found out whether the resource arrived, or has stopped it.
@@ -80,7 +84,7 @@ func (w *world) noteFencingCause(m *machine, cause string) {
 func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
-	st.deception, st.inDoubt = undeceived, map[string]bool{}
+	st.deception, st.inDoubt, st.armed = undeceived, map[string]bool{}, false
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }

@@ -158,7 +158,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
 		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
-			w.showsMissingWatchdogRecord(m, able):
+			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able):
 			w.recovery.settled = false
 			return true
 		}
@@ -197,9 +197,20 @@ func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	if w.cfg.fencing != "watchdog" || !mayBeMissing || slices.ContainsFunc(able, hasRecord) {
 		return false
 	}
-	history := able[0].controller.core.FenceHistory(m.name)
+	return showsFencingFailure(able[0], m, "no record that "+m.name+" arms a watchdog")
+}
+
+// showsUnarmedWatchdog reports whether a node could not arm its watchdog while it had quorum, and the
+// status says so. No watchdog will reset such a node.
+func showsUnarmedWatchdog(m *machine, able []*machine) bool {
+	return m.fencingStatus.failedToArm && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
+}
+
+// showsFencingFailure reports whether a node's status gives a reason for the last fencing result of a target.
+func showsFencingFailure(on, target *machine, reason string) bool {
+	history := on.controller.core.FenceHistory(target.name)
 	last := slices.IndexFunc(history, func(e crmd.FenceEvent) bool { return e.State != fencing.StatePending })
-	return last >= 0 && strings.Contains(history[last].Reason, "no record that "+m.name+" arms a watchdog")
+	return last >= 0 && strings.Contains(history[last].Reason, reason)
 }
 
 // indexSettings indexes the settings that the administrator's steps change.

@@ -339,6 +339,9 @@ func (c *controller) feed(a step.Feed) {
 	case c.leaving || c.m.oldRelease:
 	case a.IfQuorate && (!b.running() || !b.quorate()):
 	case !c.m.procs[executorDaemon].running():
+		if st := &c.m.fencingStatus; !st.armed {
+			st.failedToArm = true
+		}
 		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Err: errUnavailable})
 	default:
 		c.m.lease = a.Lease

@@ -280,11 +280,15 @@ func (m *machine) allDaemonsRunning() bool {
 // time. A timeout of 0 disarms the watchdog.
 func (m *machine) feedWatchdog(timeout time.Duration) {
 	m.watchdog++
+	m.fencingStatus.armed = timeout != 0
 	if timeout == 0 {
 		return
 	}
 	if m.bus.running() && m.bus.quorate() {
 		m.fencingStatus.armedWithQuorum = true
+	}
+	if m.isHealthy() {
+		m.fencingStatus.failedToArm = false
 	}
 	fed := m.watchdog
 	m.w.after(timeout, m.untilPowerLoss(func() {
