@@ -25,6 +25,7 @@ const (
 func (c *Core) onGroupJoined(self messaging.MemberID) {
 	c.view.Member = self
 	c.view.Input(fsa.InPending, "joined the group")
+	c.view.SendHeldAnswers()
 	c.node.GroupJoined()
 }
 

@@ -111,9 +111,10 @@ type Cluster struct {
 	// FenceAgents caches the metadata of the fence agents on this node.
 	FenceAgents fencing.Agents
 
-	out   []step.Action
-	token step.Token
-	told  uint64 // the number of events sent to alert agents
+	out         []step.Action
+	token       step.Token
+	heldAnswers []*wire.Message // see [Cluster.SendHeldAnswers]
+	told        uint64          // the number of events sent to alert agents
 }
 
 // A Doubt describes a node that is still in the ring although a device has reported that it fenced the node.
@@ -159,8 +160,22 @@ func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 
 // Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
+	if m.FenceRan != nil && c.Member == (messaging.MemberID{}) {
+		// If this answer were lost, this node, as the next DC, would wait for the device until its timeout.
+		c.heldAnswers = append(c.heldAnswers, m)
+		return
+	}
 	m.V = c.Speakers.Version()
 	c.Emit(step.Send{Msg: m})
+}
+
+// SendHeldAnswers sends the answers of the fence devices that finished while this controller was outside the group.
+func (c *Cluster) SendHeldAnswers() {
+	held := c.heldAnswers
+	c.heldAnswers = nil
+	for _, m := range held {
+		c.Send(m)
+	}
 }
 
 // NextToken returns a new, unique token.
