@@ -57,7 +57,7 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 		if !s.active() || !inRole(s) || s.waived {
 			continue
 		}
-		deceived := o.fencingStatus.deception != undeceived && !inSameGroup(m, o)
+		deceived := (isDeceived(o) || isDeceived(o.managingNode())) && !inSameGroup(m, o)
 		if !s.leaked && (deceived || w.isAssumedStopped(o) || w.isAssumedStopped(m)) {
 			s.waived = true
 			continue
@@ -79,6 +79,10 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 		}
 	}
 }
+
+// isDeceived reports whether the cluster may believe a device's false report about a machine. Such a machine
+// keeps running resources, and keeps starting them on the remote nodes that it manages.
+func isDeceived(m *machine) bool { return m != nil && m.fencingStatus.deception != undeceived }
 
 // isAssumedStopped reports whether the administrator has disabled fencing and the
 // cluster would otherwise be entitled to fence the machine.
