@@ -79,7 +79,19 @@ func (h *entry) waitsForFencing() bool {
 		return false
 	}
 	n := h.c.FindNode(h.r.ID)
-	return n != nil && !n.RemoteFenced
+	return n != nil && !n.RemoteFenced && !h.wasClearedBefore()
+}
+
+// wasClearedBefore reports whether this failure of a connection has already expired once: its fail count is
+// gone, and the connection has been recovered since. While a member runs the first release, the DC leaves the
+// entry of an expired failure in the history. That entry must not have the remote node fenced again.
+func (h *entry) wasClearedBefore() bool {
+	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
+	if count, _ := h.c.FailCount(h.n, h.r, FailAll, h.xml); count != 0 || last == nil || !h.c.IsRunByQuorate() {
+		return false
+	}
+	restarted := document.Get(last, "operation") == "start" && NewerOp(last, h.xml) > 0
+	return restarted || Annotation(last, RecoveredAttr) == failureID(h.xml)
 }
 
 // isStillFailing reports whether the latest news of the resource on the node is the failure of a recurring
