@@ -41,6 +41,8 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
+	// afterFailure is set if an input has failed, directly or behind other synapses of infinite priority.
+	afterFailure bool
 }
 
 type action struct {
@@ -298,12 +300,15 @@ func (m *Machine) finish(a *action, failed bool) {
 }
 
 // notifyDependents updates the synapses that wait for a finished action. If the action failed,
-// only synapses with infinite priority count that input as satisfied.
+// only synapses with infinite priority count that input as satisfied, and they pass the failure on.
+// Otherwise, a clone's "running" action would report a start that did not happen.
 func (m *Machine) notifyDependents(a *action) {
+	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {
-		if a.failed && dep.src.Priority < transition.Infinity {
+		if failed && dep.src.Priority < transition.Infinity {
 			continue
 		}
+		dep.afterFailure = dep.afterFailure || failed
 		dep.waiting--
 		if dep.waiting == 0 && dep.state == synWaiting {
 			m.ready.add(dep)
