@@ -146,13 +146,16 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 
 // leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is
 // promoted. This is true of a pending operation and of a failed promotion. It is also true of a
-// failed demotion, unless the demotion has on-fail=ignore.
+// failed demotion, and of a failed stop that took its place, unless the operation has on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool {
 	switch task := document.Get(last, "operation"); {
 	case history.IsPending(last):
 		return true
 	case task == "promote":
 		return document.Get(last, "rc-code") != "0"
+	case task == "stop":
+		id := status.StripInstance(document.ID(last.Parent()))
+		return slices.ContainsFunc(n.Running, func(r *status.Resource) bool { return status.StripInstance(r.ID) == id })
 	case task == "demote":
 		id := status.StripInstance(document.ID(last.Parent()))
 		return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {

@@ -40,6 +40,8 @@ func TestFailedRoleChangeIsNeverWaived(t *testing.T) {
 		{"promote", "1", "restart", true},
 		{"demote", "1", "restart", true},
 		{"demote", "1", "ignore", false},
+		{"stop", "1", "block", true},
+		{"stop", "1", "ignore", false},
 	} {
 		root := cibWith(t, `<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member">`+
 			`<lrm><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="`+tc.task+`" rc-code="`+tc.rc+

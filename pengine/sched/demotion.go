@@ -126,6 +126,8 @@ func (s *scheduler) settleCollectiveOrders() {
 		before = required
 		for _, then := range s.actions {
 			s.updateCollectiveOrders(then)
+			then.restartBelowMinimum()
+			then.keepMemberRolesInOrder()
 		}
 	}
 }
@@ -171,6 +173,11 @@ func (r *rsc) promoteAfterRestart() {
 // require makes an optional action required, and propagates the change.
 func (a *action) require() {
 	a.clear(optional)
+	a.propagate()
+}
+
+// propagate passes a change of the action's flags on to the actions that are ordered with it.
+func (a *action) propagate() {
 	a.s.update(a)
 	for _, v := range slices.Backward(a.after) {
 		a.s.update(v.action)

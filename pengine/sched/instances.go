@@ -243,7 +243,7 @@ func (r *rsc) addState(st *instanceState) {
 	starting, stopping := false, false
 	for _, a := range r.actions {
 		switch {
-		case a.is(optional):
+		case a.is(optional), a.isFutile():
 		case a.task == taskStart && a.is(runnable):
 			starting = true
 		case a.task == taskStop && (a.is(runnable) || a.is(pseudo)):
@@ -386,6 +386,9 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 				ch |= changedThen
 				k.recordUnassigned(CauseOrder, "", first.rsc)
 			}
+			if !current && rel.is(relAsymmetric) && s.c.IsRunByQuorate() {
+				k.blockAfter(first, then.task)
+			}
 			continue
 		}
 		fa := instanceAction(first, f, task, n, true)
@@ -402,6 +405,22 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 		ch |= k.v.updateOrdered(fa, ta, n, f.v.actionFlags(fa, n), filter, rel)
 	}
 	return ch
+}
+
+// blockAfter applies an asymmetrical order to an instance that has no partner. If the other clone's
+// action cannot run anywhere, the instance keeps its present role but does not start and is not promoted.
+func (r *rsc) blockAfter(first *action, task string) {
+	if task != taskStart && task != taskPromote || first.flagsFor(nil).is(runnable) {
+		return
+	}
+	for _, p := range r.primitives() {
+		for _, a := range p.findTask(task, nil, false) {
+			if a.is(runnable) && !a.is(optional) {
+				a.clearFlagDueTo(runnable, first)
+				a.propagate()
+			}
+		}
+	}
 }
 
 func canInterleave(first, then *action) bool {

@@ -14,7 +14,7 @@ import "github.com/quorate/quorate/pengine/status"
 func (s *scheduler) awaitDemotionsOnPendingNodes() {
 	blocked := map[*status.Resource][]*action{}
 	for _, a := range s.actions {
-		if a.task == taskDemote && !a.is(pseudo) && !a.is(optional) && dependsOnPendingNode(a.node) {
+		if (a.task == taskDemote || a.replacesDemotion()) && !a.is(pseudo) && !a.is(optional) && dependsOnPendingNode(a.node) {
 			blocked[a.rsc.Top(true)] = append(blocked[a.rsc.Top(true)], a)
 		}
 	}

@@ -333,7 +333,12 @@ func (p primitive) addColocatedScores(target *rsc, nodes *scoreTable, c *colocat
 
 func (p primitive) applyLocation(l *location) { p.applyOwnLocation(l) }
 
-func (p primitive) actionFlags(a *action, _ *node) actionFlags { return a.flags }
+func (p primitive) actionFlags(a *action, _ *node) actionFlags {
+	if a.isFutile() {
+		return a.flags | optional
+	}
+	return a.flags
+}
 
 func (p primitive) updateOrdered(first, then *action, _ *node, flags, filter actionFlags, rel relation) changedActions {
 	return p.s.updateOrdered(first, then, flags, filter, rel)

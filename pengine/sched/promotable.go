@@ -118,10 +118,20 @@ func (r *rsc) setInstanceRoles() {
 // cannotBeDemoted reports whether an instance is promoted and unmanaged, for example because its node is in
 // maintenance. It counts toward promoted-max even if its node was removed. Pacemaker then promotes another instance
 // beside it, and for compatibility so does the scheduler for a CIB that comes from Pacemaker.
+//
+// The same holds if a demotion has failed, and the stop that would end the role is blocked.
 func (r *rsc) cannotBeDemoted() bool {
 	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
-		return p.Role == status.RolePromoted && len(p.ActiveOn) > 0 && !p.Is(status.Managed) && r.s.c.IsRunByQuorate()
+		stuck := p.Role == status.RolePromoted && !p.Is(status.Managed) || p.Is(status.DemoteFailed) && r.hasFlagInTree(status.Blocked)
+		return stuck && len(p.ActiveOn) > 0 && r.s.c.IsRunByQuorate()
 	})
+}
+
+// isUnmanaged reports whether an instance is unmanaged. A group also counts if all its members are,
+// because the maintenance of a node marks only the primitives.
+func (r *rsc) isUnmanaged() bool {
+	return !r.Is(status.Managed) ||
+		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.Is(status.Managed) }) && r.s.c.IsRunByQuorate()
 }
 
 func (r *rsc) currentUnpromoted() {
@@ -204,7 +214,7 @@ func (r *rsc) sortPromotable() {
 	for _, k := range r.children {
 		to := k.assignedTo()
 		switch {
-		case !k.Is(status.Managed) && k.NextRole == status.RolePromoted:
+		case k.isUnmanaged() && k.NextRole == status.RolePromoted:
 			k.promotionPriority = infinity
 		case to == nil:
 			k.promotionPriority = -infinity
@@ -237,7 +247,7 @@ func (r *rsc) promotionNode() *nodeScore {
 	switch {
 	case to == nil:
 		return nil
-	case !r.Is(status.Managed):
+	case r.isUnmanaged():
 		if r.State(true) != status.RolePromoted {
 			return nil
 		}
@@ -300,7 +310,7 @@ func (r *rsc) roleChanges() (promoting, demoting bool) {
 		return promoting, demoting
 	}
 	for _, a := range r.actions {
-		if !a.is(optional) {
+		if !a.is(optional) && !a.isFutile() {
 			promoting = promoting || a.task == taskPromote
 			demoting = demoting || a.task == taskDemote
 		}

@@ -156,6 +156,9 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 	for _, a := range firsts {
 		if then == nil {
+			if o.rel.is(relMinRunnable) && s.c.IsRunByQuorate() {
+				a = a.completionAction()
+			}
 			order(a, o.thenAction, o.rel)
 		} else {
 			s.orderAfter(a, then, o)

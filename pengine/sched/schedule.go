@@ -51,15 +51,19 @@ type Result struct {
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
-	// The loop ends because each round names other nodes or resources.
+	futile := futileActions{}
+	// The loop ends because each round names other nodes, resources or actions.
 	for {
-		s, err := runStages(in, set, noMigration)
+		s, err := runStages(in, set, noMigration, futile)
 		if err != nil {
 			return nil, err
 		}
 		if lost := s.nodesNotReconnected(); len(lost) > 0 {
 			// Schedule again, and this time treat these nodes as lost.
 			set.NoReconnect += " " + strings.Join(lost, " ")
+			continue
+		}
+		if s.updateFutileActions() {
 			continue
 		}
 		impossible := s.impossibleMigrations()
@@ -71,13 +75,13 @@ func Schedule(in Input) (*Result, error) {
 	}
 }
 
-func runStages(in Input, set status.Settings, noMigration []string) (*scheduler, error) {
+func runStages(in Input, set status.Settings, noMigration []string, futile futileActions) (*scheduler, error) {
 	c, err := status.Unpack(in.CIB, set)
 	if err != nil {
 		return nil, err
 	}
 	s := newScheduler(c, in)
-	s.noMigration = noMigration
+	s.noMigration, s.futile = noMigration, futile
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
 		s.processIntents,

@@ -35,6 +35,7 @@ type scheduler struct {
 	orderings       []*ordering         // ordering constraints that applyOrderings will process
 	locations       []*location         // in the order in which they were unpacked
 	noMigration     []string            // IDs of the resources that an earlier round could not migrate
+	futile          futileActions
 	scores          []Line
 	notes           []string
 	graph           *graph.Graph

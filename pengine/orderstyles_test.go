@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package pengine_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/simulate"
+)
+
+// replaceOrder replaces the order from "a" to "b" with the given constraint.
+func (p *orderedPair) replaceOrder(xml string) {
+	list := document.At(p.root, "configuration", "constraints")
+	list.RemoveChild(document.ChildWith(list, "rsc_order", "id", "order"))
+	list.AddChild(parse(p.t, xml))
+}
+
+// minimumOrders returns the orders that need only one of several prerequisites. The second member of
+// the set, "off", never runs.
+func minimumOrders(a, b resourceKind) map[string]string {
+	orders := map[string]string{"set": fmt.Sprintf(`<rsc_order id="order">
+<resource_set id="any" sequential="false" require-all="false" action="%s"><resource_ref id="a"/><resource_ref id="off"/></resource_set>
+<resource_set id="then" action="%s"><resource_ref id="b"/></resource_set></rsc_order>`, a.action, b.action)}
+	if strings.HasPrefix(a.xml, "<clone") {
+		orders["instances"] = fmt.Sprintf(
+			`<rsc_order id="order" first="a" first-action="%s" then="b" then-action="%s" require-all="false"/>`, a.action, b.action)
+	}
+	return orders
+}
+
+func TestOrderAfterOneOfSeveralPrerequisitesHolds(t *testing.T) {
+	off := pairClone("off", pairPrimitive("off1"), "promotable", "true", "target-role", "Stopped")
+	for _, a := range resourceKinds("a") {
+		for _, b := range resourceKinds("b") {
+			for style, order := range minimumOrders(a, b) {
+				t.Run(a.name+"/"+b.name+"/"+style, func(t *testing.T) {
+					settled := newOrderedPair(t, b.xml+a.xml+off+pairPrimitive("c"), a.action, b.action, beforeFirst)
+					settled.replaceOrder(order)
+					settled.settle()
+					for name, trigger := range orderTriggers(a, b) {
+						t.Run(name, func(t *testing.T) {
+							p := &orderedPair{t, document.Clone(settled.root), settled.needed, settled.dependent}
+							trigger(p)
+							p.settle()
+						})
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
+	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"), "clone-min", "2")+pairPrimitive("b"), "start", "start", "")
+	p.settle()
+	p.failOnFirstNode("a1")
+	if w := p.transition(); w.took("b_stop") {
+		t.Errorf("b was stopped:\n%s", strings.Join(w.trace, "\n"))
+	}
+}
+
+// Clone "a" has instances that an interleaved order blocks for good. Their starts are planned in
+// every transition, and must not restart what is ordered after "a".
+func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
+	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
+		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {
+			for _, b := range resourceKinds("b") {
+				t.Run(action+"/"+name+"/"+b.name, func(t *testing.T) {
+					p := newOrderedPair(t, pairClone("c", pairPrimitive("c1"), meta...)+
+						pairClone("a", instance, "interleave", "true")+b.xml, "start", b.action,
+						strings.Replace(beforeFirst, `then="a"`, `then="a" first-action="`+action+`" then-action="start"`, 1))
+					setTransient(simulate.NodeState(p.root, "node1", ""), "master-c1", "10")
+					p.ban("b")
+					p.settle()
+				})
+			}
+		}
+	}
+}
+
+func TestUnmanagedMemberWithNewParametersDoesNotRestartDependents(t *testing.T) {
+	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
+	p.settle()
+	member := document.ByID(p.root, "primitive", "a2")
+	setPair(member, "meta_attributes", "a2-meta", "is-managed", "false")
+	setPair(member, "instance_attributes", "a2-params", "fake", "1")
+	p.settle()
+}
+
+func TestAsymmetricalOrderBlocksAnInterleavedClone(t *testing.T) {
+	for name, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
+		for _, action := range []string{"start", "promote"} {
+			t.Run(name+"/"+action, func(t *testing.T) {
+				p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"))+
+					pairClone("b", instance, "interleave", "true", "promotable", "true"), "start", action, "")
+				p.replaceOrder(`<rsc_order id="order" first="a" then="b" then-action="` + action + `" symmetrical="false"/>`)
+				p.disableFirst()
+				for range 2 {
+					p.transition()
+				}
+			})
+		}
+	}
+}
+
+func TestMembersOfAPromotedGroupKeepTheirOrder(t *testing.T) {
+	const group = "clone c meta.promotable=true\n  group g\n    primitive p op.monitor=9s,role=Promoted,on-fail=demote\n" +
+		"    primitive q op.monitor=9s,role=Promoted\nlocation l c n2 -INFINITY\nran n1 p promote\nran n1 q promote\n"
+	for name, c := range map[string]struct{ cluster, want string }{
+		"the first member is demoted": {"ran n1 p monitor interval=9s rc=9 target=8\n", "demote q n1"},
+		"the last member fails while an order restarts the group": {
+			"primitive x op.monitor=10s\norder o x c\nran n2 x start\nran n2 x monitor interval=10s rc=1\n" +
+				"ran n1 q monitor interval=9s rc=9 target=8\n", "promote p n1",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if ops := plannedOperations(t, "", group+c.cluster); !slices.Contains(ops, c.want) {
+				t.Errorf("%q is missing from %q", c.want, ops)
+			}
+		})
+	}
+}
