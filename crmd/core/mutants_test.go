@@ -48,7 +48,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a restarted executor forgets its monitors and call ids", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
 	{"any certificate is accepted", "lrmd/certificate/certificate.go", "if !needed || !slices", "if needed || !needed || !slices"},
 	{"an action waits for one of its inputs", "transition/machine/machine.go", "syn.waiting++", "syn.waiting = 1"},
-	{"a failed action releases what waits for it", "transition/machine/machine.go", "if a.failed && dep.src.Priority < transition.Infinity {", "if false {"},
+	{"a failed action releases what waits for it", "transition/machine/machine.go", "if failed && dep.src.Priority < transition.Infinity {", "if false {"},
 	{"an action is done once it is fired", "transition/machine/machine.go", "if a.early || value.True(", "if true || value.True("},
 	{"a node's jobs are never counted down", "transition/machine/machine.go", "m.load.remove(a.src)", ""},
 	{"what is under way is fired again", "transition/machine/machine.go", "if a.done || a.fired {", "if a.done {"},
