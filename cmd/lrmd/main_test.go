@@ -45,12 +45,13 @@ type node struct {
 }
 
 // agent is the test's resource agent. Its start action writes three PIDs to a FIFO and
-// then hangs. The PIDs are those of the agent, its child, and a service in a separate
-// session. The monitor action writes a line to the FIFO.
+// then hangs. The PIDs are those of the agent, its child, and a service that has
+// detached into its own session. The monitor action writes a line to the FIFO.
 const agent = `#!/bin/sh
 case "$1" in
 start) sleep 1000 & child=$!
-	setsid sh -c 'echo "$1 $2 $$" >"$3"; exec sleep 1000' sh $$ $child "$OCF_RESKEY_fifo" &
+	service=$(setsid sh -c 'echo $$; exec sleep 1000 >/dev/null' &)
+	echo "$$ $child $service" >"$OCF_RESKEY_fifo"
 	wait ;;
 monitor) [ -z "$OCF_RESKEY_fifo" ] || echo monitor >"$OCF_RESKEY_fifo" ;;
 esac
@@ -221,7 +222,15 @@ func TestCleanRestartClearsOperationHistory(t *testing.T) {
 	}
 	started, line := n.fifo()
 	n.execute(lrmd.Op{Resource: "db", Action: "start", Timeout: time.Hour, Params: map[string]string{"fifo": started}})
-	pids := strings.Fields(line())
+	pid, err := strconv.Atoi(strings.Fields(line())[2])
+	if err != nil {
+		t.Fatal(err)
+	}
+	service, err := unix.PidfdOpen(pid, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = unix.PidfdSendSignal(service, unix.SIGKILL, nil, 0); _ = unix.Close(service) }()
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -234,8 +243,8 @@ func TestCleanRestartClearsOperationHistory(t *testing.T) {
 	if err := n.cmd.Wait(); err != nil {
 		t.Error(err)
 	}
-	if pid, err := strconv.Atoi(pids[2]); err != nil || syscall.Kill(pid, syscall.SIGKILL) != nil {
-		t.Errorf("the service that the agent started is dead: %v", err)
+	if died(service, 0) {
+		t.Error("the service that the agent started is dead")
 	}
 	n.start()
 	if s := n.startWatch().Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 {
