@@ -116,7 +116,7 @@ func (t peerTransport) ClientHandshake(_ context.Context, _ string, c net.Conn) 
 	if err == nil && (t.trusted == nil || !t.trusted(info.UID)) {
 		err = fmt.Errorf("ipc: server runs as uid %d, which is not trusted", info.UID)
 	}
-	return withQuickIO(c), info, err
+	return c, info, err
 }
 
 func (t peerTransport) Info() credentials.ProtocolInfo {

@@ -118,21 +118,3 @@ func (q *quickConn) write(b []byte, wait bool) (int, error) {
 	}
 	return q.wr.n, err
 }
-
-// A quickSocket is a [net.Conn] that reads and writes through a [quickConn].
-type quickSocket struct {
-	net.Conn
-	quick *quickConn
-}
-
-// withQuickIO returns c as a [quickSocket], or unchanged if it is not a Unix socket.
-func withQuickIO(c net.Conn) net.Conn {
-	quick, err := newQuickConn(c)
-	if err != nil {
-		return c
-	}
-	return quickSocket{c, quick}
-}
-
-func (s quickSocket) Read(b []byte) (int, error)  { return s.quick.Read(b) }
-func (s quickSocket) Write(b []byte) (int, error) { return s.quick.Write(b) }
