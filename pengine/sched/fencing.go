@@ -141,6 +141,7 @@ func (s *scheduler) fenceAndShutDown() {
 	var dcDown *action
 	var fencing, shutdowns []*action
 	managed := anyManaged(s.rscs)
+	awaited := s.holdMigrationTargets(managed)
 	for _, n := range s.nodes {
 		if n.IsGuest() {
 			if n.RemoteReset && managed && s.c.CanFence(n) {
@@ -155,6 +156,9 @@ func (s *scheduler) fenceAndShutDown() {
 			s.orderVsFencing(down)
 			if n.Maintenance && len(n.Running) > 0 && s.c.IsRunByQuorate() {
 				down.meta.set("replan", "true") // the node's resources are unmanaged until it has been fenced
+			}
+			if awaited[n] {
+				down.meta.set("replan", "true") // the next plan has the shutdown of the migration's target
 			}
 			if n != s.c.DC {
 				if !s.c.Options.ConcurrentFencing && len(fencing) > 0 {
@@ -191,6 +195,22 @@ func (s *scheduler) fenceAndShutDown() {
 	}
 }
 
+// holdMigrationTargets postpones the shutdown of each node that is the target of a migration from
+// a node that this plan fences, and returns those sources. The resource can arrive until the source
+// has been fenced. A target that left earlier would have to be fenced too, which a watchdog cannot do.
+func (s *scheduler) holdMigrationTargets(managed bool) map[*node]bool {
+	sources := map[*node]bool{}
+	for _, n := range s.nodes {
+		for _, target := range n.MigratingTo {
+			leaving := !target.Remote && target.Online && target.Shutdown && !target.Unclean
+			if leaving && managed && !n.IsGuest() && s.c.CanFence(n) && s.c.IsRunByQuorate() {
+				target.MigrationPending, sources[n] = true, true
+			}
+		}
+	}
+	return sources
+}
+
 func anyManaged(list []*rsc) bool {
 	for _, r := range list {
 		if r.Is(status.Managed) || anyManaged(r.children) {
@@ -219,7 +239,7 @@ func (s *scheduler) shutdownOp(n *node) *action {
 	}
 	if n.MigrationPending {
 		// A resource is migrating to this node, so the shutdown has to wait. The result of
-		// the migrate_to action will trigger another transition.
+		// the migrate_to action, or the fencing of its node, will trigger another transition.
 		a.clear(runnable)
 	}
 	a.meta.set("op_no_wait", "true")

@@ -208,6 +208,7 @@ func (h *entry) handlePendingMigrateTo() {
 		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{h.r, target})
 	case h.n.Unclean:
 		h.c.requestStop(h.r, target)
+		h.n.MigratingTo = append(h.n.MigratingTo, target)
 	case h.n.Online:
 		target.MigrationPending = true
 	}

@@ -52,7 +52,10 @@ type Node struct {
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool
-	// MigrationPending is set while a migrate_to with this node as its target is running.
+	// MigratingTo lists the targets of this node's pending migrations if this node is unclean.
+	MigratingTo []*Node
+	// MigrationPending is set while a migrate_to with this node as its target is running. The
+	// scheduler also sets it if the migration's source is about to be fenced.
 	MigrationPending   bool
 	FeatureSet         string
 	Member, Controller int64 // when the node joined the membership and the controller group
