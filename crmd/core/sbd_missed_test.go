@@ -43,7 +43,7 @@ func TestSBDDisksAreRequiredIfAReturningMemberCouldFenceAlone(t *testing.T) {
 }
 
 // The messaging daemon of node3 stalls, and the other nodes send it a poison pill. The node then goes from one
-// quorate ring straight to the next. Without its disks it cannot read the pill, so it must not be vouched for.
+// quorate ring straight to the next. Without its disks it cannot read the pill, so it must not be declared safe.
 func TestSBDDisksAreRequiredAfterAnUnnoticedAbsence(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]

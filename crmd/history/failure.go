@@ -34,7 +34,7 @@ func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	}
 	moved := document.Clone(old)
 	document.Set(moved, "id", key)
-	document.Set(moved, "crm-debug-origin", string(OriginRefresh)) // so that the DC does not count it again
+	document.Set(moved, "crm-debug-origin", string(OriginRefresh)) // so that the DC does not raise the fail count again
 	return []*etree.Element{moved}
 }
 

@@ -33,7 +33,7 @@ func TestHelperLooksUpADirectoryInASecondThread(*testing.T) {
 			select {}
 		}()
 	}
-	time.Sleep(time.Hour)
+	time.Sleep(time.Hour) // This helper process waits to be killed.
 }
 
 // An interruptedClass kills its running agents when the channel is closed, as a timeout would.

@@ -229,7 +229,7 @@ func (s *scheduler) nodesNotReconnected() []string {
 }
 
 // interruptions returns the stops of a resource that the graph requires. The stop that cleans up the source of
-// a live migration does not count.
+// a live migration is left out.
 func (r *rsc) interruptions() (stops []*action) {
 	for _, stop := range r.findTask(taskStop, nil, false) {
 		if !stop.is(optional) && !stop.is(migratable) && !stop.is(migrationAbort) {

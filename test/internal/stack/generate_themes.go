@@ -70,7 +70,7 @@ var themes = []theme{
 	},
 }
 
-// drawTheme gives half of all scenarios a theme. The others draw from all verbs.
+// drawTheme picks a theme for half of all scenarios. The others draw from all verbs.
 func (g *generator) drawTheme() {
 	if g.percent(50) {
 		return
