@@ -27,6 +27,19 @@ type Instance struct {
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
+// Apply returns op with the instance's agent and parameters. Only the meta-attributes come from op.
+func (i Instance) Apply(op Op) Op {
+	params := map[string]string{}
+	maps.Copy(params, i.Params)
+	for k, v := range op.Params {
+		if isMeta(k) {
+			params[k] = v
+		}
+	}
+	op.Agent, op.Params = i.Agent, params
+	return op
+}
+
 // Instances records what may be active on a node, by resource name. Unlike the operation
 // history, it cannot be erased by a user. Only a result that shows a resource as stopped
 // removes that resource.
@@ -39,7 +52,7 @@ func (m Instances) Observe(res Result) {
 	done := res.Status == StatusDone
 	switch {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
-	case showsActive(res):
+	case res.ShowsActive():
 		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params)}
 	case res.Status == StatusPending:
 	case showsStopped(res):
@@ -54,8 +67,8 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// showsActive reports whether a resource may be active with the parameters of the operation.
-func showsActive(res Result) bool {
+// ShowsActive reports whether the resource may be active with the parameters of the operation.
+func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
 	case "start", "migrate_from":
@@ -125,9 +138,13 @@ func (m Instances) Strays(results []Result) []string {
 func InstanceParams(params map[string]string) map[string]string {
 	out := map[string]string{}
 	for k, v := range params {
-		if !strings.HasPrefix(k, "CRM_meta_") && k != "crm_feature_set" {
+		if !isMeta(k) {
 			out[k] = v
 		}
 	}
 	return out
+}
+
+func isMeta(param string) bool {
+	return strings.HasPrefix(param, "CRM_meta_") || param == "crm_feature_set"
 }

@@ -6,6 +6,7 @@ package history
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/lrmd"
@@ -18,6 +19,19 @@ import (
 func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	i := n.instances[id]
 	return i, i.Known()
+}
+
+// ActiveList returns the sorted, space-separated IDs of the resources that were started or found on
+// this node and have not been seen stopped since. It omits a resource that is only suspected because of
+// a failed probe, so that resource-discovery=never and a cleanup still end such failures.
+func (n *Node) ActiveList() string {
+	var ids []string
+	for _, i := range n.instances.List() {
+		if i.Known() {
+			ids = append(ids, i.Resource)
+		}
+	}
+	return strings.Join(ids, " ")
 }
 
 // copyInstance updates the fields of r that mirror its instance.

@@ -382,6 +382,9 @@ func sameRun(a, b *etree.Element) bool {
 // LRM builds the whole <lrm> element of the node.
 func (n *Node) LRM() *etree.Element {
 	lrm := document.New("lrm", "id", n.uuid)
+	if active := n.ActiveList(); active != "" {
+		document.Set(lrm, status.WasActiveAttr, active)
+	}
 	list := document.Add(lrm, "lrm_resources")
 	for _, r := range n.Resources() {
 		if len(r.Records) == 0 && r.lock == "" {

@@ -60,15 +60,23 @@ func Millis(v string) time.Duration {
 // differently, and its next result must not look older than those in the CIB.
 func Same(a, b *etree.Element) bool { return slices.Equal(Lines(a), Lines(b)) }
 
-// Lines returns one line of text for each operation in an <lrm> element.
+// Lines returns one line of text for each operation in an <lrm> element, and for each active resource
+// that has no operation record.
 func Lines(lrm *etree.Element) []string {
 	var list []string
+	recorded := map[string]bool{}
 	for r := range document.All(lrm, "lrm_resource") {
 		for o := range document.Children(r, "lrm_rsc_op") {
+			recorded[document.ID(r)] = true
 			list = append(list, strings.Join([]string{
 				document.ID(r), document.ID(o), document.Get(o, "transition-magic"), document.Get(o, "call-id"),
 				document.Get(o, "last-rc-change"), document.Get(o, "op-digest"), document.Get(o, status.SequenceAttr),
 			}, " "))
+		}
+	}
+	for id := range strings.FieldsSeq(document.Get(lrm, status.WasActiveAttr)) {
+		if !recorded[id] {
+			list = append(list, id+" "+status.WasActiveAttr)
 		}
 	}
 	slices.Sort(list)

@@ -20,7 +20,7 @@ func invokeDuringRefresh(t *testing.T, op lrmd.Op) *Node {
 	t.Helper()
 	l := nodeRunning(t, orderedConfig, "fs")
 	l.Take()
-	l.forgetResource("fs", func(cib.Version, error) {})
+	l.eraseHistory("fs", func(cib.Version, error) {})
 	forget := l.Take()[0].(step.ForgetRsc)
 	l.invokeOp(op)
 	request := takeRequests(l)[0]
@@ -54,7 +54,7 @@ func TestOperationCanceledBetweenTwoWatchesIsWithdrawn(t *testing.T) {
 	l.invokeOp(stopOfFS)
 	l.Answered(takeRequests(l)[0].Token, 1, nil)
 	// The watch breaks, and a refresh cancels the queued stop before the next watch begins.
-	l.forgetResource("fs", func(cib.Version, error) {})
+	l.eraseHistory("fs", func(cib.Version, error) {})
 	l.Answered(l.Take()[0].(step.ForgetRsc).Token, 0, nil)
 	l.Take()
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // invoke executes an action that the DC has ordered.
@@ -107,6 +107,20 @@ func (l *machine) ackAfter(key string) func(cib.Version, error) {
 
 // forgetResource forgets a resource's history, so that it is probed again.
 func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
+	l.listActive()
+	l.eraseHistory(rsc, then)
+}
+
+// listActive records in the CIB which resources are active here. The scheduler then probes them when their
+// history is gone, even if the configuration disables probes on this node.
+func (l *machine) listActive() {
+	lrm := document.New("lrm", "id", l.uuid, status.WasActiveAttr, l.history.ActiveList())
+	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
+}
+
+// eraseHistory deletes a resource's history from the executor, the controller and the CIB. Call
+// [machine.listActive] first.
+func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 	t := l.NextToken()
 	l.answers[t] = func(err error, _ int) {
 		if err == nil && l.leaving {
@@ -143,7 +157,7 @@ func (l *machine) invokeOp(op lrmd.Op) {
 		// The configuration may name another agent or other parameters by now.
 		switch op.Action {
 		case "stop":
-			op.Agent, op.Params = i.Agent, stopParams(op.Params, i.Params)
+			op = i.Apply(op)
 		case "demote", "notify":
 			op.Agent = i.Agent
 		}
@@ -271,19 +285,6 @@ func (l *machine) resourcesWithHistory() map[string]bool {
 		list[id] = list[id] || slices.ContainsFunc(r.ChildElements(), history.IsFailure)
 	}
 	return list
-}
-
-// stopParams returns the parameters of a stop. As in Pacemaker, the instance parameters come from the
-// start, and only the meta-attributes come from the stop itself.
-func stopParams(given, started map[string]string) map[string]string {
-	out := map[string]string{}
-	maps.Copy(out, started)
-	for k, v := range given {
-		if strings.HasPrefix(k, "CRM_meta_") || k == "crm_feature_set" {
-			out[k] = v
-		}
-	}
-	return out
 }
 
 // isActivating reports whether an action makes a resource active or promoted on

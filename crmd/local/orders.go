@@ -94,8 +94,9 @@ func (l *Node) OnForget(f *wire.Forget) {
 		return
 	}
 	why := ""
+	m.listActive()
 	for _, rsc := range list {
-		forget := m.forgetResource
+		forget := m.eraseHistory
 		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {
 			forget = m.forgetFailure
 		}

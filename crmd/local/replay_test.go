@@ -22,7 +22,7 @@ func TestNewWatchDoesNotReplayAResultFromBeforeARefresh(t *testing.T) {
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	stopped, started := lrmd.Result{Op: stopOfFS, CallID: 1}, lrmd.Result{Op: startOfFS, CallID: 2}
 	l.Take()
-	l.forgetResource("fs", func(cib.Version, error) {})
+	l.eraseHistory("fs", func(cib.Version, error) {})
 	forget := l.Take()[0].(step.ForgetRsc)
 	l.LRMResult(stopped)
 	l.Answered(forget.Token, 0, nil)

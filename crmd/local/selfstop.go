@@ -218,7 +218,8 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 		s.tried[op.Resource] = true
 		l.releaseRemote(op.Resource, "this node stops its resources")
 		if r := l.history.Resource(op.Resource); r != nil && l.primitive(r.ID) == nil {
-			op.Params = stopParams(op.Params, history.InstanceParams(r.Given)) // the resource is no longer configured
+			// The resource is no longer configured.
+			op = lrmd.Instance{Agent: op.Agent, Params: history.InstanceParams(r.Given)}.Apply(op)
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()

@@ -5,6 +5,8 @@ package queue
 
 import (
 	"cmp"
+	"maps"
+	"time"
 
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
@@ -12,6 +14,9 @@ import (
 
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
+
+// minSecondProbe is the timeout of a second probe if the first one has left less time than that.
+const minSecondProbe = time.Second
 
 // instances returns the resources that may be active. It also derives them from the Results and
 // Strays fields, because older releases do not save the Instances field.
@@ -39,5 +44,43 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 		res.ExitReason = uncheckedReason + cmp.Or(res.ExitReason, res.ExitCode.Word())
 		res.ExitCode, res.Status = outcome.GenericError, lrmd.StatusDone
 	}
+	return res
+}
+
+// needsSecondProbe reports whether a probe has found nothing, but has not looked for the instance that
+// is on record. That happens if the agent or the parameters changed before a refresh.
+func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
+	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil || res.ExitCode != outcome.NotRunning {
+		return false
+	}
+	i := c.instances[e.op.Resource]
+	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
+}
+
+// opToRun returns the operation that the agent runs for e. A second probe looks for the instance that is on
+// record, in the time that the first probe has left.
+func (c *Core) opToRun(e *entry) lrmd.Op {
+	if e.firstProbe == nil {
+		return e.op
+	}
+	op := c.instances[e.op.Resource].Apply(e.op)
+	op.Timeout = max(op.Timeout-e.firstProbe.Ran, minSecondProbe)
+	return op
+}
+
+// chooseProbe returns the result to report for a one-shot operation. The result of a second probe carries
+// the earlier parameters, so the scheduler sees the change and restarts the resource.
+//
+// The first result stands if the second probe finds nothing either. It also stands if the second probe
+// fails after an earlier probe or stop has failed, because the earlier parameters may be the cause.
+// Otherwise correcting them and cleaning up could never release the resource.
+func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
+	if e.firstProbe == nil {
+		return res
+	}
+	if res.ExitCode == outcome.NotRunning || c.instances[e.op.Resource].Failed && !res.ShowsActive() {
+		return *e.firstProbe
+	}
+	res.Op.Timeout = e.op.Timeout
 	return res
 }

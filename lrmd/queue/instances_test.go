@@ -74,3 +74,57 @@ func TestProbeThatCannotCheckAnActiveResourceFails(t *testing.T) {
 		probe("after a cleanup of that failure", exit)
 	}
 }
+
+func TestProbeWithNewParametersAlsoLooksForTheOldInstance(t *testing.T) {
+	for name, tc := range map[string]struct {
+		stopFailed   bool
+		second, want lrmd.ExitCode
+		device       string
+	}{
+		"it runs":                             {second: 0, want: 0, device: "old"},
+		"it is promoted":                      {second: 8, want: 8, device: "old"},
+		"it is gone":                          {second: 7, want: 7, device: "new"},
+		"it has failed":                       {second: 1, want: 1, device: "old"},
+		"it cannot be checked":                {second: 5, want: 1, device: "old"},
+		"it runs after a failed stop":         {stopFailed: true, second: 0, want: 0, device: "old"},
+		"its parameters also failed its stop": {stopFailed: true, second: 1, want: 7, device: "new"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := New(DefaultConfig(1))
+			runToEnd(t, c, operation("start", "old"), 0)
+			if tc.stopFailed {
+				runToEnd(t, c, operation("stop", "old"), 1)
+			}
+			c = restarted(c.Left())
+			probe := operation("monitor", "new")
+			probe.Timeout, probe.Params["CRM_meta_op_target_rc"] = time.Minute, "7"
+			submit(t, c, probe)
+			submit(t, c, operation("stop", "new"))
+			out := c.Finished(0, c.lastRun, lrmd.Result{ExitCode: 7, Ran: 10 * time.Second})
+			second, ok := out[0].(Start)
+			if op := second.Op; !ok || len(out) != 1 || op.Action != "monitor" || op.Timeout != 50*time.Second ||
+				op.Params["device"] != "old" || op.Params["CRM_meta_op_target_rc"] != "7" {
+				t.Fatalf("the first probe was followed by %+v", out)
+			}
+			res := c.Finished(0, second.Run, lrmd.Result{ExitCode: tc.second})[1].(Report).Result
+			if res.ExitCode != tc.want || res.Op.Params["device"] != tc.device || res.Op.Timeout != time.Minute {
+				t.Errorf("got %+v, want exit code %d for the device %s", res, tc.want, tc.device)
+			}
+			if list := c.Snapshot().Instances; (len(list) == 0) != (tc.want == 7) {
+				t.Errorf("the instances are %+v", list)
+			}
+		})
+	}
+}
+
+func TestOneProbeSufficesIfItFindsTheResourceOrHasItsParameters(t *testing.T) {
+	for device, exit := range map[string]lrmd.ExitCode{"old": 7, "new": 0} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		probe := operation("monitor", device)
+		probe.Params["CRM_meta_op_target_rc"] = "7"
+		if got := runToEnd(t, c, probe, exit); got != exit {
+			t.Errorf("device %s: exit code %d is reported as %d", device, exit, got)
+		}
+	}
+}

@@ -66,6 +66,8 @@ type entry struct {
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
+	// firstProbe holds the result of a probe while it is repeated with the resource's earlier parameters.
+	firstProbe *lrmd.Result
 }
 
 type verdict struct {
@@ -278,7 +280,14 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	c.lane(e).running--
 	r := c.resources[e.op.Resource]
 	r.busy = nil
-	res.Op, res.CallID, res.Queued = e.op, e.call, e.waited
+	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
+	if c.needsSecondProbe(e, res) {
+		// The second run takes over the slot of the first, so that both end within the timeout.
+		e.firstProbe = &res
+		r.queue = slices.Insert(r.queue, 0, e)
+		c.start(now, r)
+		return c.takeOutputs()
+	}
 	c.handleResult(now, e, res)
 	c.makeReady(r)
 	c.dispatch(now)
@@ -299,7 +308,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
-		res = c.checkProbe(res)
+		res = c.checkProbe(c.chooseProbe(e, res))
 		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})
@@ -417,7 +426,7 @@ func (c *Core) start(now time.Duration, r *resource) {
 	c.lastRun++
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt
 	c.running[e.run] = e
-	c.emit(Start{Run: e.run, CallID: e.call, Op: e.op})
+	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e)})
 }
 
 func (c *Core) arm(e *entry, due time.Duration) {

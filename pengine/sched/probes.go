@@ -113,8 +113,7 @@ func (r *rsc) isDiscoverable(n *node) bool {
 	}
 }
 
-// isReportedBy reports whether a remote or guest node has listed the resource, or a part of it, as
-// possibly active.
+// isReportedBy reports whether a node has listed the resource, or a part of it, as possibly active.
 func (r *rsc) isReportedBy(n *node) bool {
 	return len(n.Unprobed) > 0 &&
 		slices.ContainsFunc(r.primitives(), func(k *rsc) bool { return slices.Contains(n.Unprobed, k.PrintableID()) })

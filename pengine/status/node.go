@@ -46,8 +46,8 @@ type Node struct {
 	// fenced since. It stays set if the node that held the connection is lost.
 	// It is also set if the node was disconnected with Unprobed resources.
 	RemoteInUse bool
-	// Unprobed lists the history IDs of the resources that may be active on a remote or guest node
-	// even if they have no history there. See [UnprobedAttr].
+	// Unprobed lists the history IDs of the resources that may be active on the node even if they
+	// have no history there. See [UnprobedAttr] and [WasActiveAttr].
 	Unprobed []string
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.

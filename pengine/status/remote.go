@@ -16,11 +16,26 @@ import (
 // resources that may have been active without any history when the node was last connected or disconnected.
 const UnprobedAttr = "unprobed"
 
-// unprobedOn returns the resources in a node's [UnprobedAttr] that are still configured and still have no
-// result there. The list alone may be out of date, because a holder of an earlier release never updates it.
+// WasActiveAttr is an attribute of any node's lrm element. It lists, separated by spaces, the resources that
+// were active on the node when it last deleted or replaced operation history.
+const WasActiveAttr = "was_active"
+
+// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. The list alone may be out
+// of date, because a holder of an earlier release never updates it.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
+	return c.withoutResult(n, document.Get(state, UnprobedAttr))
+}
+
+// erasedOn returns the resources in a node's [WasActiveAttr] that still need a probe.
+func (c *Cluster) erasedOn(n *Node, state *etree.Element) []string {
+	return c.withoutResult(n, document.Get(document.Child(state, "lrm"), WasActiveAttr))
+}
+
+// withoutResult returns the resources in a space-separated list that are still configured and have no result on
+// a node.
+func (c *Cluster) withoutResult(n *Node, list string) []string {
 	isPending := func(op *etree.Element) bool { return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending }
-	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
+	return slices.DeleteFunc(strings.Fields(list), func(id string) bool {
 		ops, _, _ := SortedHistory(c.History(n.Name, id))
 		hasResult := len(ops) > 0 && !slices.ContainsFunc(ops, isPending)
 		return hasResult || c.FindResource(StripInstance(id), MatchBasename) == nil

@@ -108,12 +108,17 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
+		connected := value.True(document.Get(e, "in_ccm"))
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
+			if connected { // a disconnect brings UnprobedAttr up to date
+				n.Unprobed = append(n.Unprobed, c.erasedOn(n, e)...)
+			}
 		}
-		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (value.True(document.Get(e, "in_ccm")) || len(n.Unprobed) > 0)
+		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
 		return
 	}
+	n.Unprobed = c.erasedOn(n, e)
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
 	if value.True(n.Attrs["standby"]) {
 		n.Standby = true
