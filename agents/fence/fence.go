@@ -88,7 +88,7 @@ func (c *Class) Find(agent string) (string, error) {
 		if p, ok := c.installedPlugins()[agent]; ok {
 			return p, nil
 		}
-		return "", fmt.Errorf("%w: %s (not a fence_* program, nor an installed plugin of cluster-glue)", ErrNotFound, agent)
+		return "", fmt.Errorf("%w: %s is neither a fence_* program nor an installed cluster-glue plugin", ErrNotFound, agent)
 	}
 	if agents.ValidName(agent) {
 		p, err := exec.Find(c.cfg.Dirs, agent)

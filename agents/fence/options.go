@@ -66,7 +66,7 @@ func ParseOptions(params map[string]string) (Options, error) {
 	}
 	var errs []error
 	bad := func(name string) {
-		errs = append(errs, fmt.Errorf("fence: %s: invalid value %q", name, params[name]))
+		errs = append(errs, fmt.Errorf("fence: parameter %s has the invalid value %q", name, params[name]))
 	}
 	var ok bool
 	if o.HostMap, ok = ParseHostMap(params["pcmk_host_map"]); !ok {

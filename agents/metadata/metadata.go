@@ -24,9 +24,9 @@ const maxDepth = 64
 // Errors returned by Parse.
 var (
 	// ErrTooBig means that the metadata is larger than MaxSize.
-	ErrTooBig = errors.New("metadata: larger than 1 MiB")
+	ErrTooBig = errors.New("metadata: the agent's metadata is larger than the limit of 1 MiB")
 	// ErrNotMetadata means that the document's root element is not resource-agent.
-	ErrNotMetadata = errors.New("metadata: no resource-agent element")
+	ErrNotMetadata = errors.New("metadata: the root element of the agent's metadata is not resource-agent")
 )
 
 // An Agent holds parsed agent metadata, including the supported parameters and actions.
@@ -131,7 +131,7 @@ func decoder(text []byte) *xml.Decoder {
 		case "iso-8859-1", "latin1", "iso-8859-15", "windows-1252":
 			return latin1(in)
 		}
-		return nil, fmt.Errorf("unknown encoding %q", charset)
+		return nil, fmt.Errorf("the metadata declares the unsupported encoding %q; use UTF-8", charset)
 	}
 	return d
 }

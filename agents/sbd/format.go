@@ -209,7 +209,8 @@ type Write struct {
 func (t Table) Claim(node string) (*Write, error) {
 	free := slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used })
 	if free < 0 {
-		return nil, fmt.Errorf("all %d slots are taken; format the disk again", len(t.Slots))
+		return nil, fmt.Errorf("all %d slots on the SBD disk are taken; format the disk again to free the slots of former nodes",
+			len(t.Slots))
 	}
 	w := &Write{Size(free, t.Header.SectorSize), make([]byte, 2*t.Header.SectorSize)}
 	w.Data[0] = 1

@@ -142,7 +142,7 @@ func TestReplacementDiskMustBeCompatible(t *testing.T) {
 		"format all disks": image(Timeouts{2 * second, 0, second, 4 * second}),
 		"must exceed":      image(Timeouts{5 * second, 0, second, 5 * second}),
 		"sectors of 4096":  Header{Timeouts: DefaultTimeouts(), Slots: 4, SectorSize: 4096}.Image(),
-		"slots are taken":  Header{Timeouts: DefaultTimeouts(), SectorSize: sector}.Image(),
+		"are taken":        Header{Timeouts: DefaultTimeouts(), SectorSize: sector}.Image(),
 	} {
 		w := newSimCluster(1, 3)
 		w.disks[0] = disk

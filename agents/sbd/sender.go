@@ -12,7 +12,8 @@ import (
 
 // ErrPill is returned for a test message to a node that has been fenced. A test message
 // never overwrites a poison pill.
-var ErrPill = errors.New("the node's mailbox holds a poison pill")
+var ErrPill = errors.New("cannot send a test message, because the node has been fenced and its mailbox still holds the " +
+	"poison pill")
 
 var (
 	errUnanswered  = errors.New("the node does not answer; check that it monitors this SBD disk")

@@ -153,9 +153,10 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 	dog := its["SBD_WATCHDOG_DEV"]
 	switch {
 	case len(ours.Devices()) > 0:
-		say(true, "sbd is not started: lrmd watches the SBD_DEVICE of /etc/default/quorate")
+		say(true, "the sbd daemon is not started, because lrmd itself monitors the disks that SBD_DEVICE lists in "+
+			"/etc/default/quorate")
 	case len(its.Devices()) == 0:
-		say(true, "sbd is not started: without SBD_DEVICE (diskless mode) it needs to monitor the cluster, which it cannot do with Quorate; "+
+		say(true, "the sbd daemon is not started, because its diskless mode (no SBD_DEVICE) does not work with Quorate; "+
 			"set the cluster option stonith-watchdog-timeout instead")
 		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
 	default:

@@ -141,7 +141,8 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	case at >= 0 && r.Slots[at].Message.Pill():
 		return w.handlePoisonPill(d, r, at)
 	case r.Header.Timeouts != w.timeouts:
-		return nil, fmt.Errorf("the disk's timeouts are %+v, not %+v: format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
+		return nil, fmt.Errorf("this disk has the timeouts %+v, but this node uses %+v: "+
+			"format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
 		d.claimSettlesAt = r.Ended + w.timeouts.Allocate
 		claim, err := r.Claim(w.settings.Node)

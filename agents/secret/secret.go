@@ -75,7 +75,7 @@ func read(dir, resource, name string) (string, error) {
 		return "", fmt.Errorf("%w: parameter %s is a secret, but no resource name was given", ErrMissing, name)
 	}
 	if !agents.ValidName(resource) || !agents.ValidName(name) {
-		return "", fmt.Errorf("%w: parameter %q of %q", ErrMissing, name, resource)
+		return "", fmt.Errorf("%w: parameter %q of resource %q is not a valid file name", ErrMissing, name, resource)
 	}
 	if dir == "" {
 		dir = defaultDir

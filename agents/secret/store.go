@@ -21,7 +21,7 @@ import (
 const Placeholder = placeholder
 
 // ErrDigest means that a secret does not match its stored checksum.
-var ErrDigest = errors.New("secret: the checksum does not match")
+var ErrDigest = errors.New("secret: the value does not match its stored checksum")
 
 // A Folder is the path of the directory in which a node stores its secrets.
 type Folder string

@@ -68,7 +68,7 @@ func (c *Call) parseAddress() (address, error) {
 	a.broadcast = c.param("broadcast", "")
 	if a.broadcast != "" && a.broadcast != "+" && a.broadcast != "-" {
 		if b, err := netip.ParseAddr(a.broadcast); err != nil || !b.Is4() || !a.ip.Is4() {
-			return a, fmt.Errorf("parameter broadcast: %q is not a broadcast address of %s", a.broadcast, a.ip)
+			return a, fmt.Errorf("parameter broadcast: %q cannot be used with %s: both must be IPv4 addresses", a.broadcast, a.ip)
 		}
 	}
 	return a, a.parseOptions(c)
@@ -118,13 +118,14 @@ func (c *Call) instanceAddress(ip netip.Addr) (netip.Addr, error) {
 		return ip, nil
 	}
 	if !c.boolParam("CRM_meta_globally_unique", false) {
-		return ip, errors.New("parameter unique_clone_address needs a clone with globally-unique=true")
+		return ip, errors.New("parameter unique_clone_address can be used only in a clone with globally-unique=true")
 	}
 	n, _ := c.intParam("CRM_meta_clone", 0)
 	b := ip.AsSlice()
 	n += int(b[len(b)-1])
 	if n > 255 {
-		return ip, fmt.Errorf("parameter ip: %s is too high to give each clone instance its own address", ip)
+		return ip, fmt.Errorf("parameter ip: adding the clone instance number to the last byte of %s exceeds 255: "+
+			"choose a lower address", ip)
 	}
 	b[len(b)-1] = byte(n)
 	own, _ := netip.AddrFromSlice(b)
@@ -135,7 +136,7 @@ func (c *Call) instanceAddress(ip netip.Addr) (netip.Addr, error) {
 func parseMask(s string, most int) (int, error) {
 	if n, err := strconv.Atoi(s); err == nil {
 		if n < 0 || n > most {
-			return 0, fmt.Errorf("%d is not between 0 and %d", n, most)
+			return 0, fmt.Errorf("prefix length %d is not between 0 and %d", n, most)
 		}
 		return n, nil
 	}
@@ -158,7 +159,8 @@ func (a address) interfaceLabel(nic string) (string, error) {
 	}
 	l := nic + ":" + a.label
 	if len(l) >= unix.IFNAMSIZ {
-		return "", fmt.Errorf("label %s is longer than %d characters", l, unix.IFNAMSIZ-1)
+		return "", fmt.Errorf("the address label %s is longer than the limit of %d characters: shorten parameter iflabel",
+			l, unix.IFNAMSIZ-1)
 	}
 	return l, nil
 }

@@ -33,7 +33,7 @@ func (c *Call) parseAttributeParams() attributeParams {
 
 func attributeValidate(_ context.Context, c *Call) agents.ExitCode {
 	if m := c.parseAttributeParams(); m.active == m.inactive {
-		return c.fail(agents.NotConfigured, "active_value and inactive_value are both %q", m.active)
+		return c.fail(agents.NotConfigured, "parameters active_value and inactive_value must differ, but both are %q", m.active)
 	}
 	return agents.OK
 }
@@ -44,7 +44,7 @@ func attributeStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	m := c.parseAttributeParams()
 	if err := writeFile(m.state, nil); err != nil {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot write the state file: %v", err)
 	}
 	return c.setStateAttribute(ctx, m.active)
 }
@@ -76,5 +76,6 @@ func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	case !started && (value == "" || value == m.inactive):
 		return agents.NotRunning
 	}
-	return c.fail(agents.GenericError, "node attribute %s was unexpectedly set to %q", m.name, value)
+	return c.fail(agents.GenericError, "node attribute %s has the value %q, which does not match the state of the resource",
+		m.name, value)
 }

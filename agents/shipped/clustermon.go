@@ -72,7 +72,7 @@ func clusterMonStart(ctx context.Context, c *Call) agents.ExitCode {
 
 func clusterMonStop(_ context.Context, c *Call) agents.ExitCode {
 	if pid := c.clusterMonPID(); pid != 0 && !terminate(pid) {
-		return c.fail(agents.GenericError, "process %d cannot be killed", pid)
+		return c.fail(agents.GenericError, "cannot stop crm_mon: process %d cannot be killed", pid)
 	}
 	return c.removeStateFile(c.clusterMonFile("pid"))
 }

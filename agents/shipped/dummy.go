@@ -43,7 +43,7 @@ func (c *Call) dummyState() string {
 func (c *Call) stateFileExists(file string) (bool, agents.ExitCode) {
 	_, err := os.Stat(file)
 	if err != nil && !exec.Absent(err) {
-		return false, c.fail(agents.GenericError, "state file: %v", err)
+		return false, c.fail(agents.GenericError, "cannot check the state file: %v", err)
 	}
 	return err == nil, agents.OK
 }
@@ -51,7 +51,7 @@ func (c *Call) stateFileExists(file string) (bool, agents.ExitCode) {
 // removeStateFile removes a resource's state file.
 func (c *Call) removeStateFile(file string) agents.ExitCode {
 	if err := os.Remove(file); err != nil && !exec.Absent(err) {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot remove the state file: %v", err)
 	}
 	return agents.OK
 }
@@ -77,7 +77,7 @@ func dummyStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	c.dummySleep(ctx)
 	if err := writeFile(c.dummyState(), nil); err != nil {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot write the state file: %v", err)
 	}
 	return agents.OK
 }

@@ -165,7 +165,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return rc
 	}
 	if err := os.MkdirAll(f.dir, 0o755); err != nil {
-		return c.fail(agents.NotInstalled, "mount point: %v", err)
+		return c.fail(agents.NotInstalled, "cannot create the mount point: %v", err)
 	}
 	if rc := c.runFsck(ctx, f); rc != agents.OK {
 		return rc

@@ -124,7 +124,7 @@ func (c *Call) writeTest(f filesystem, m mount) error {
 	}
 	clear(b)
 	if _, err := file.ReadAt(b, 0); err != nil {
-		return fmt.Errorf("read back: %w", err)
+		return fmt.Errorf("write test: cannot read the data back: %w", err)
 	}
 	if !bytes.HasPrefix(b, []byte(text)) {
 		return fmt.Errorf("%s does not contain the data that was written", path)

@@ -108,7 +108,7 @@ func percentBetween(before, after string, column int) (int, error) {
 		total += spent[i]
 	}
 	if total == 0 {
-		return 0, errors.New("/proc/stat shows no elapsed CPU time")
+		return 0, errors.New("cannot measure CPU usage, because the counters in /proc/stat did not advance between two readings")
 	}
 	return int(100 * spent[column] / total), nil
 }

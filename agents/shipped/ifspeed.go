@@ -33,7 +33,7 @@ func interfaceSpeed() sensor {
 			}
 			speed := sysfsNet{"/sys/class/net", strings.Fields(c.param("bridge_ports", "detect"))}.speed(iface)
 			if c.boolParam("debug", false) {
-				c.log("%s has %d Mbit/s", iface, speed)
+				c.log("the speed of interface %s is %d Mbit/s", iface, speed)
 			}
 			return map[string]string{name(c): strconv.Itoa(speed * weight / 1000)}, nil
 		}, c.parseIntParams(map[string]*int{"weight_base": &weight})

@@ -49,10 +49,10 @@ func withNetworkNamespace(f action) action {
 		}
 		ns, err := os.Open(filepath.Join("/run/netns", name))
 		if errors.Is(err, os.ErrNotExist) {
-			return c.failNotInstalled("network namespace %s is not on this node", name)
+			return c.failNotInstalled("network namespace %s does not exist on this node", name)
 		}
 		if err != nil {
-			return c.fail(agents.GenericError, "network namespace: %v", err)
+			return c.fail(agents.GenericError, "cannot open the network namespace: %v", err)
 		}
 		defer func() { _ = ns.Close() }()
 		// The thread stays in the other namespace until the process exits.
@@ -74,7 +74,7 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	}
 	const instead = "Linux no longer supports CLUSTERIP; use a load balancer such as LVS"
 	if c.param("clusterip_hash", "") != "" {
-		return c.failNotConfigured("parameter clusterip_hash: nodes cannot share one address: " + instead)
+		return c.failNotConfigured("parameter clusterip_hash is not supported: " + instead)
 	}
 	if n, _ := c.intParam("CRM_meta_clone_max", 1); n > 1 && a.nic != "lo" && !c.boolParam("unique_clone_address", false) {
 		return c.failNotConfigured("instances of a clone cannot share %s: "+instead+", or set unique_clone_address", a.ip)
@@ -122,7 +122,7 @@ func (a address) matchesLink(index int) (bool, error) {
 		return false, nil // the address disappeared with the interface
 	}
 	if err != nil {
-		return false, fmt.Errorf("interface of %s: %w", a.ip, err)
+		return false, fmt.Errorf("cannot look up the interface that has address %s: %w", a.ip, err)
 	}
 	at := link.Attrs()
 	return at.Index == index && (a.nic != "" || at.Flags&net.FlagLoopback == 0 || a.ip.IsLoopback()), nil
@@ -153,7 +153,8 @@ func addressMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	case len(found) == 0:
 		return agents.NotRunning
 	case found[0].Flags&unix.IFA_F_DADFAILED != 0:
-		return c.fail(agents.GenericError, "another machine has %s: duplicate address detection failed", a.ip)
+		return c.fail(agents.GenericError, "address %s is already in use on another machine (found by duplicate address "+
+			"detection)", a.ip)
 	}
 	if a.refresh > 0 {
 		if link, err := netlink.LinkByIndex(found[0].LinkIndex); err == nil {
@@ -191,7 +192,8 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		if other, err := findAddressOwner(ctx, link.Attrs(), a.ip); err != nil {
 			return c.failSyscall(err, "check whether another machine already has "+a.ip.String())
 		} else if other != "" {
-			return c.fail(agents.GenericError, "another machine has %s: %s", a.ip, other)
+			return c.fail(agents.GenericError, "address %s is already in use on another machine, whose MAC address is %s",
+				a.ip, other)
 		}
 	}
 	if err := c.prepareLVS(ctx, a); err != nil {
@@ -281,7 +283,7 @@ func (a address) add(link netlink.Link, bits int) error {
 	}
 	if link.Attrs().Flags&net.FlagUp == 0 {
 		if err := netlink.LinkSetUp(link); err != nil {
-			return fmt.Errorf("set %s up: %w", name, err)
+			return fmt.Errorf("cannot bring up interface %s: %w", name, err)
 		}
 	}
 	if err := netlink.AddrAdd(link, addr); err != nil && !errors.Is(err, syscall.EEXIST) {
@@ -306,7 +308,7 @@ func (a address) waitForDAD(ctx context.Context, link netlink.Link) error {
 		case len(found) == 0:
 			return fmt.Errorf("address %s has disappeared from interface %s", a.ip, link.Attrs().Name)
 		case found[0].Flags&unix.IFA_F_DADFAILED != 0:
-			return fmt.Errorf("another machine has %s: duplicate address detection failed", a.ip)
+			return fmt.Errorf("address %s is already in use on another machine (found by duplicate address detection)", a.ip)
 		case found[0].Flags&unix.IFA_F_TENTATIVE == 0:
 			return nil
 		}
@@ -373,7 +375,8 @@ func (c *Call) promoteSecondaries(nic string) {
 		return
 	}
 	if err := os.WriteFile(file, []byte("1"), 0o644); err != nil {
-		c.log("other addresses of the same network may be removed from %s too: %v", nic, err)
+		c.log("cannot enable promote_secondaries on %s, so removing this address may also remove others in the same subnet: %v",
+			nic, err)
 	}
 }
 

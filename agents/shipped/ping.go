@@ -74,7 +74,7 @@ func pingStart(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.NotConfigured, "%v", err)
 	}
 	if err := writeFile(c.pingState(), nil); err != nil {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot write the state file: %v", err)
 	}
 	return c.pingUpdate(ctx, p)
 }
@@ -127,7 +127,8 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	}
 	c.tryUpdateAttribute(ctx, "-n", p.name, set, strconv.Itoa(score), "-d", p.dampen)
 	if score < p.minimum {
-		return c.fail(agents.GenericError, "%s is %d, less than failure_score %d", p.name, score, p.minimum)
+		return c.fail(agents.GenericError, "too few hosts answer: attribute %s is %d, which is less than failure_score (%d)",
+			p.name, score, p.minimum)
 	}
 	return agents.OK
 }

@@ -44,7 +44,7 @@ func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
 	v, err := c.runSBDChild(ctx)
 	switch {
 	case err != nil:
-		return c.fenceFail(fmt.Errorf("disk I/O process: %w", err))
+		return c.fenceFail(fmt.Errorf("the child process that accesses the SBD disks failed: %w", err))
 	case v.Off:
 		return agents.InvalidParam // the status action exits with this code if the node is powered off
 	case v.Fault != "":

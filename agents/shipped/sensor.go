@@ -51,7 +51,7 @@ func (s sensor) start(ctx context.Context, c *Call) agents.ExitCode {
 		return rc
 	}
 	if err := writeFile(s.state(c), []byte("0\n")); err != nil {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot write the state file: %v", err)
 	}
 	return agents.OK
 }

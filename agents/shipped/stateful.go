@@ -35,7 +35,7 @@ func (c *Call) role() (state, role string, rc agents.ExitCode) {
 	case errors.Is(err, os.ErrNotExist):
 		return state, "", agents.NotRunning
 	case err != nil:
-		return state, "", c.fail(agents.GenericError, "state file: %v", err)
+		return state, "", c.fail(agents.GenericError, "cannot read the state file: %v", err)
 	}
 	role = strings.TrimSpace(string(b))
 	switch role {
@@ -49,7 +49,7 @@ func (c *Call) role() (state, role string, rc agents.ExitCode) {
 
 func (c *Call) setRole(ctx context.Context, state, role, score string) agents.ExitCode {
 	if err := writeFile(state, []byte(role+"\n")); err != nil {
-		return c.fail(agents.GenericError, "state file: %v", err)
+		return c.fail(agents.GenericError, "cannot write the state file: %v", err)
 	}
 	c.setPromotionScore(ctx, score)
 	return agents.OK

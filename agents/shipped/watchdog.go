@@ -16,7 +16,8 @@ import (
 // in the configuration, because the controller performs watchdog fencing itself.
 func watchdogActions() map[string]action {
 	refuse := func(_ context.Context, c *Call) agents.ExitCode {
-		return c.fenceFail(errors.New("only the cluster itself can perform watchdog fencing: set stonith-watchdog-timeout and use stonith_admin"))
+		return c.fenceFail(errors.New("fence_watchdog is a placeholder and cannot fence a node directly: " +
+			"set stonith-watchdog-timeout and fence with stonith_admin"))
 	}
 	// The device resource may run on a node that has no watchdog, so monitor always
 	// succeeds. The controller checks separately that each node's watchdog is armed.

@@ -139,7 +139,7 @@ func webStop(_ context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	if p.PID != 0 && !terminate(p.PID) {
-		return c.fail(agents.GenericError, "process %d cannot be killed", p.PID)
+		return c.fail(agents.GenericError, "cannot stop the web server: process %d cannot be killed", p.PID)
 	}
 	if err := os.Remove(file); err != nil && !os.IsNotExist(err) {
 		return c.fail(agents.GenericError, "%v", err)
@@ -211,7 +211,8 @@ func webMonitor(ctx context.Context, c *Call) agents.ExitCode {
 func webServe(ctx context.Context, c *Call) agents.ExitCode {
 	lis, err := net.FileListener(os.NewFile(3, "listener"))
 	if err != nil {
-		return c.fail(agents.GenericError, "the serve action is internal, and only the start action may run it: %v", err)
+		return c.fail(agents.GenericError, "the serve action is for internal use; "+
+			"run the start action instead (no listening socket was inherited: %v)", err)
 	}
 	srv := &http.Server{Handler: webHandler(c), ReadHeaderTimeout: webTimeout}
 	go func() {

@@ -42,10 +42,11 @@ func (c *checker) checkNodeExpression(e *etree.Element) {
 	name := document.Get(e, "attribute")
 	switch op := strings.ToLower(document.Get(e, "operation")); op {
 	case "ne", "not_defined":
-		c.addHint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
-			"%s is always true in Quorate and since Pacemaker 2.1.8, but was always false before: remove the expression or the whole set", name, op)
+		c.addHint(e, "node attribute %s is always undefined here, because options and meta-attributes are evaluated "+
+			"without a node; %s is therefore always true (it was always false before Pacemaker 2.1.8): "+
+			"remove the expression or the whole set", name, op)
 	default:
-		c.addHint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
-			"the expression is never true: use a location constraint or the node's own attributes instead", name)
+		c.addHint(e, "this expression is never true, because options and meta-attributes are evaluated without a node and "+
+			"so node attribute %s is undefined: use a location constraint or the node's own attributes instead", name)
 	}
 }

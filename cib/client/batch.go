@@ -114,7 +114,8 @@ func (c *Client) sendBatch(list []*queuedUpdate) {
 		return
 	}
 	if err == nil && len(resp.GetAnswers()) != len(list) {
-		err = status.Errorf(codes.Internal, "daemon returned %d answers for %d updates", len(resp.GetAnswers()), len(list))
+		err = status.Errorf(codes.Internal, "cibd returned %d results for %d attribute updates; "+
+			"expected one result for each update", len(resp.GetAnswers()), len(list))
 	}
 	for i, w := range list {
 		if err != nil {

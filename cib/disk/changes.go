@@ -142,7 +142,7 @@ func readPart(dir string, n int) ([][]byte, error) {
 		return nil, nil // the file was removed in the meantime
 	}
 	if err != nil {
-		return nil, fmt.Errorf("disk: open: %w", err)
+		return nil, fmt.Errorf("disk: open the change log: %w", err)
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, 4*maxFile))

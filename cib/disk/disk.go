@@ -409,12 +409,12 @@ type file struct {
 func read(path string) (file, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
-		return file{}, fmt.Errorf("disk: open: %w", err)
+		return file{}, fmt.Errorf("disk: open the CIB file: %w", err)
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return file{}, fmt.Errorf("disk: stat: %w", err)
+		return file{}, fmt.Errorf("disk: stat the CIB file: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
 		return file{}, fmt.Errorf("%w: %s is not a regular file of at most %d bytes", ErrDamaged, path, maxFile)

@@ -202,7 +202,7 @@ func (e *Engine) load() (replica.Config, error) {
 		}
 		root, notes := e.disk.store.Load()
 		for _, n := range notes {
-			e.cfg.Log.Warn("cib file", "what", n.Text, "file", n.File, "err", n.Err)
+			e.cfg.Log.Warn("problem while loading the CIB from disk", "what", n.Text, "file", n.File, "err", n.Err)
 		}
 		e.disk.mark = replica.Mark(e.disk.store.Mark())
 		if len(notes) > 0 {

@@ -32,7 +32,7 @@ const (
 )
 
 // ErrRestart means that the daemon must be restarted before it can store the CIB again.
-var ErrRestart = errors.New("engine: this process's mount of the CIB directory is stale, so the daemon must restart")
+var ErrRestart = errors.New("engine: the daemon must restart to store the CIB, because its mount of the CIB directory is stale")
 
 // storage is the state of the goroutine that writes to disk.
 type storage struct {
@@ -222,9 +222,9 @@ func (e *Engine) noteStorageError(err error) {
 		return
 	}
 	if err != nil {
-		e.cfg.Log.Error("cib cannot be stored on this node", "folder", e.cfg.Dir, "err", err)
+		e.cfg.Log.Error("cannot write the CIB to disk on this node", "folder", e.cfg.Dir, "err", err)
 	} else {
-		e.cfg.Log.Info("cib is stored on this node again", "folder", e.cfg.Dir)
+		e.cfg.Log.Info("writing the CIB to disk works again", "folder", e.cfg.Dir)
 	}
 }
 
@@ -246,7 +246,8 @@ func (e *Engine) restartIfStale() bool {
 		return false
 	}
 	if err := e.saveAndRequestRestart(); err != nil {
-		e.cfg.Log.Error("the daemon must restart to store the cib, but is postponing the restart because it cannot save a temporary copy", "err", err)
+		e.cfg.Log.Error("postponing the restart that is needed to store the CIB, because a temporary copy of the CIB cannot be saved",
+			"err", err)
 		return false
 	}
 	return true
@@ -297,7 +298,8 @@ func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	if left == nil || (root != nil && operation.VersionOf(left).Compare(operation.VersionOf(root)) <= 0) {
 		return root
 	}
-	e.cfg.Log.Warn("recovering the cib that the previous process could not store", "version", operation.VersionOf(left).String())
+	e.cfg.Log.Warn("recovering the CIB from the temporary copy that cibd saved before it restarted",
+		"version", operation.VersionOf(left).String())
 	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.recoverDiscards()
 	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
 	return left

@@ -47,7 +47,7 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		if cib.OutcomeOf(err) != cib.OutcomeLater || !strings.Contains(err.Error(), "refused") || strings.Contains(text(t, e), `"b"`) {
 			t.Errorf("a change that cannot be stored: %v", err)
 		}
-		if !strings.Contains(log.String(), "cannot be stored on this node") {
+		if !strings.Contains(log.String(), "cannot write the CIB to disk") {
 			t.Errorf("a change was refused, and the log does not say why:\n%s", log)
 		}
 		// The controllers write the status through XPath expressions or through the root
@@ -79,7 +79,7 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		if err := create(ctx, e, "b"); err != nil {
 			t.Errorf("after the disk came back: %v", err)
 		}
-		for _, want := range []string{"cannot be stored on this node", "stored on this node again"} {
+		for _, want := range []string{"cannot write the CIB to disk", "writing the CIB to disk works again"} {
 			if n := strings.Count(log.String(), want); n != 1 {
 				t.Errorf("the log says %d times %q", n, want)
 			}

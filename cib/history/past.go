@@ -21,7 +21,7 @@ import (
 // Errors that the package returns.
 var (
 	// ErrUnknown means that the change log does not contain the version.
-	ErrUnknown = errors.New("history: version is not known")
+	ErrUnknown = errors.New("history: the version is not in the change log")
 	// ErrConflict means that a change cannot be undone, because a later change modified
 	// the same setting.
 	ErrConflict = errors.New("history: cannot undo because of a later change")

@@ -23,7 +23,7 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	u.revertAttributes(next, before, after, "validate-with")
 	conf := func(root *etree.Element) *etree.Element { return document.Child(root, "configuration") }
 	if conf(next) == nil || conf(before) == nil || conf(after) == nil {
-		return nil, fmt.Errorf("%w: there is no configuration", ErrConflict)
+		return nil, fmt.Errorf("%w: one of the CIB versions has no configuration section", ErrConflict)
 	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {

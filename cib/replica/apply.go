@@ -180,13 +180,14 @@ func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, eff
 func (c *Core) flush(name string) {
 	if c.negotiated.version < versionBatchedAttrs {
 		if err := c.applyAttrWrites(c.table.Flush(c.root, name), ""); err != nil {
-			c.notice(1, "attribute not written", "name", name, "err", err)
+			c.notice(1, "cannot write a dampened node attribute to the CIB", "name", name, "err", err)
 		}
 		return
 	}
 	c.table.Expire(name)
 	if failed := c.writeDue(); len(failed) > 0 {
-		c.notice(1, "attributes not written", "name", name, "count", len(failed), "err", failed.firstError(""))
+		c.notice(1, "cannot write some dampened node attributes to the CIB",
+			"name", name, "count", len(failed), "err", failed.firstError(""))
 	}
 }
 

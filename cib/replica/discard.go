@@ -53,7 +53,7 @@ func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 		"node", ch.config.Node,
 	}
 	if document.Equal(own, chosen) {
-		c.notice(0, "document replaced by a newer one", fields...)
+		c.notice(0, "replaced this node's CIB with a newer one from another node", fields...)
 		return
 	}
 	level, name := 0, "configuration replaced by that of another node"

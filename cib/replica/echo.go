@@ -75,7 +75,7 @@ func (c *Core) checkDiskTimeout() {
 	}
 	c.diskTicks++
 	if c.diskTicks == diskTimeoutTicks {
-		c.notice(1, "disk does not answer", "waited", diskTimeoutTicks*TickEvery)
+		c.notice(1, "a write of the CIB to disk has not finished in time", "waited", diskTimeoutTicks*TickEvery)
 	}
 	if c.DiskHangs() && (c.overdue < c.persisted || len(c.waits) > 0) {
 		c.overdue = c.persisted

@@ -35,7 +35,7 @@ func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 		}
 		w.healAndDrain()
 		if !isGranted(holder.core) {
-			t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(holder.log, "ticket revoked at a merge"))
+			t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(holder.log, "revoked a ticket while merging the CIBs of partitions"))
 		}
 	})
 }

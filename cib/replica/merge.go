@@ -64,7 +64,7 @@ func (c *Core) installMerged(ch choice) {
 // therefore stalls until [Core.checkSyncProgress] restarts it. The exception is a group that
 // includes an older release. Older releases do continue, so the other members must continue too.
 func (c *Core) onUnusableDocument(ch choice, err error) {
-	c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
+	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
 		c.adoptRecord(ch)
 		c.finishSync()

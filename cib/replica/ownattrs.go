@@ -112,7 +112,8 @@ func (c *Core) ownAttrs() *ownAttrs {
 		own.State = document.Compact(bare)
 	}
 	if size := len(encode(own)); size > maxOwnBytes {
-		c.notice(1, "attributes of this node are too large to be restored after a merge", "bytes", size, "limit", maxOwnBytes)
+		c.notice(1, "this node's attributes exceed the size limit, so they cannot be restored when partitions merge",
+			"bytes", size, "limit", maxOwnBytes)
 		return nil
 	}
 	return own

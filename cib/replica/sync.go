@@ -110,7 +110,8 @@ func (c *Core) sendStatement() {
 // messages, so they drop the same writes when the queue is full.
 func (c *Core) hold(from messaging.MemberID, m message, length int) {
 	if len(c.sync.held) >= maxHeld || c.sync.length+length > maxHeldLen {
-		c.notice(1, "held write dropped", "node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
+		c.notice(1, "dropped a write because too many writes are waiting for CIB synchronization to finish",
+			"node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
 		c.sync.keepsTimers = false // the message may come from a timer
 		if o := c.ops[m.Seq]; from == c.self && o != nil {
 			o.err = &cib.Error{
@@ -187,7 +188,8 @@ func (c *Core) checkSyncProgress() {
 	c.sync.ticks++
 	if c.sync.chosen != nil {
 		if c.sync.ticks%restartSyncAfter == 0 {
-			c.notice(1, "meeting begins anew", "config_from", c.sync.chosen.config.Node, "status_from", c.sync.chosen.status.Node)
+			c.notice(1, "restarting CIB synchronization because the chosen nodes did not deliver a usable CIB in time",
+				"config_from", c.sync.chosen.config.Node, "status_from", c.sync.chosen.status.Node)
 			c.send(message{Kind: kindResync, Tag: c.tag})
 		}
 		return
@@ -210,7 +212,7 @@ func (c *Core) checkSyncProgress() {
 		}
 	}
 	if len(out) > 0 && !slices.Contains(out, c.self) {
-		c.notice(1, "meeting goes on without members that hang", "members", fmt.Sprint(out))
+		c.notice(1, "continuing CIB synchronization without the members that do not respond", "members", fmt.Sprint(out))
 		c.speakFor(supportedBy)
 		c.send(message{Kind: kindSkip, Tag: c.tag, Out: out, Speak: supportedBy})
 	}

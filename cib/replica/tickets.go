@@ -218,7 +218,7 @@ func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 		case reason != "":
 			document.Set(ticket, "granted", "false")
 			c.record.revoke(grant)
-			c.notice(1, "ticket revoked at a merge", "ticket", id, "reason", reason)
+			c.notice(1, "revoked a ticket while merging the CIBs of partitions", "ticket", id, "reason", reason)
 		case outdated:
 			document.Unset(ticket, "granted")
 			c.doubts = c.doubts.with(grant, id)

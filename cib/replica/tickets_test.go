@@ -54,7 +54,7 @@ func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 			w.start(fenced)
 			w.drain(survivor)
 			if !isGranted(survivor.core) {
-				t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(survivor.log, "ticket revoked at a merge"))
+				t.Errorf("nobody revoked the ticket, but the merge did: %v", slices.Contains(survivor.log, "revoked a ticket while merging the CIBs of partitions"))
 			}
 		})
 	}

@@ -94,7 +94,7 @@ func includes(r protocol.Range, v protocol.Version) bool { return r.Oldest <= v 
 func (c *Core) applyNegotiation(t negotiation) bool {
 	for _, m := range t.refused {
 		if m != c.self {
-			c.notice(1, "node left out of the replication", "node", m.Node, "why", t.exclusionMessage(m))
+			c.notice(1, "a node is excluded from CIB replication", "node", m.Node, "why", t.exclusionMessage(m))
 		}
 	}
 	t.refused = append(t.refused, c.negotiated.refused...) // keep those excluded by earlier synchronizations
@@ -105,7 +105,7 @@ func (c *Core) applyNegotiation(t negotiation) bool {
 	}
 	c.mode, c.sync, c.fresh = ModeRefused, syncState{}, freshness{}
 	c.lineage, c.continuing = "", nil // its status section will become outdated
-	c.notice(2, "this node is left out of the replication", "why", t.exclusionMessage(c.self))
+	c.notice(2, "this node is excluded from CIB replication", "why", t.exclusionMessage(c.self))
 	for _, o := range c.pendingInOrder() {
 		o.err = c.excludedError()
 		if o.applied {

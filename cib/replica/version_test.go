@@ -125,7 +125,7 @@ func TestHangingMemberOfOlderReleaseIsNotExcluded(t *testing.T) {
 			w.handle(n, &Tick{})
 		}
 	}
-	if c := upgraded.core; c.Members() != 3 || c.negotiated.version != withoutTerms[0].Newest || !slices.Contains(upgraded.log, "meeting goes on without members that hang") {
+	if c := upgraded.core; c.Members() != 3 || c.negotiated.version != withoutTerms[0].Newest || !slices.Contains(upgraded.log, "continuing CIB synchronization without the members that do not respond") {
 		t.Errorf("%d members use version %d: %v", c.Members(), c.negotiated.version, upgraded.log)
 	}
 }

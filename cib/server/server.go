@@ -79,7 +79,8 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 			return err
 		case cib.Op(in.GetQuery().GetOp()) != cib.OpQuery:
 			return status.Errorf(codes.InvalidArgument,
-				"the query stream does not accept the operation %q: use the method Do", in.GetQuery().GetOp())
+				"the query stream accepts only queries, not the operation %q: call the gRPC method Do instead",
+				in.GetQuery().GetOp())
 		}
 		answer, err := s.Do(stream.Context(), in.GetQuery())
 		if err != nil {

@@ -22,7 +22,7 @@ const (
 )
 
 // errMaintenanceKept reports that the migration is complete, except that maintenance mode is still on.
-var errMaintenanceKept = errors.New("maintenance mode stays on")
+var errMaintenanceKept = errors.New("maintenance mode was not turned off")
 
 // A step is an action that runs on several nodes in parallel.
 type step struct {
@@ -121,7 +121,7 @@ func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
 	return retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)
 		if err == nil && !s.Maintenance {
-			return fmt.Errorf("%s: %s does not have maintenance-mode=true", node, cibFile)
+			return fmt.Errorf("%s: maintenance-mode=true has not been written to %s", node, cibFile)
 		}
 		return err
 	})
@@ -150,7 +150,8 @@ func (j *job) restoreStatus(ctx context.Context, node string) error {
 	}
 	err = retryUntilSuccess(ctx, func() (err error) { // attributes reach the CIB asynchronously
 		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Restore(j.before)) > 0 {
-			return fmt.Errorf("the command had no effect: %s", strings.Join(now.Restore(j.before)[0], " "))
+			return fmt.Errorf("the CIB does not show the change that this command should have made: %s",
+				strings.Join(now.Restore(j.before)[0], " "))
 		}
 		return err
 	})

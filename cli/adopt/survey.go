@@ -119,7 +119,7 @@ func (j *job) inspectNodes(ctx context.Context) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(j.old) > 0:
-		return fmt.Errorf("%s does not run on %s: start it on those nodes, or remove them from the cluster",
+		return fmt.Errorf("%s is not running on %s: start it on those nodes, or remove them from the cluster",
 			j.from, strings.Join(idle, ", "))
 	}
 	return nil

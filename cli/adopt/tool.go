@@ -67,7 +67,7 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 		j.from, j.to = stackQuorate, stackPacemaker
 	}
 	if unknown := without(append([]string{self}, chosen...), j.nodes); len(unknown) > 0 {
-		return nil, errors.Join(conf.Err(), fmt.Errorf("the nodelist of %s does not name %s; it has: %s",
+		return nil, errors.Join(conf.Err(), fmt.Errorf("the nodelist in %s does not contain node %s; its nodes are: %s",
 			io.Paths.CorosyncConf(), unknown[0], strings.Join(j.nodes, " ")))
 	}
 	j.chosen = slices.Compact(slices.Sorted(slices.Values(chosen)))

@@ -20,7 +20,8 @@ func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error 
 	}
 	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {
 		return exit.Errorf(exit.Unsafe,
-			"%s is this machine, which could not turn itself on again: run the test from another machine", t.node)
+			"cannot power-cycle %s, because the test runs on that machine and could not turn it on again: "+
+				"run the test from another machine", t.node)
 	}
 	t.defaultTimeout = time.Minute
 	t.call = func(ctx context.Context, s step, limit time.Duration) agents.Result {

@@ -62,7 +62,7 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		{"nagios:a", "", "is not supported", exit.NotInstalled},
 		{cycle + "n2", "", "ok +off when off", exit.OK},
 		{cycle + "n2", "off) ;;", `FAIL +status after off .* expected 2 \(off\)`, exit.Error},
-		{cycle + self, "", "is this machine", exit.Unsafe},
+		{cycle + self, "", "the test runs on that machine", exit.Unsafe},
 		{"stonith:fence_a -N n2", "on) ;;", "skip +off", exit.OK},
 	} {
 		dir, script := t.TempDir(), strings.Replace(fakeAgent, "FAULT", row.fault, 1)

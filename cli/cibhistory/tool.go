@@ -108,7 +108,7 @@ func (c *invocation) printLog(only cib.Version) error {
 	}
 	if n == 0 {
 		return exit.Errorf(exit.NoSuch,
-			"quorate cib: no such change was found in %s on this node; only root and hacluster can read the change log",
+			"quorate cib: found no matching change in %s on this node; note that only root and hacluster can read the change log",
 			c.io.Paths.CIBDir())
 	}
 	return nil

@@ -76,7 +76,7 @@ func TestChangeCanBeListedShownAndUndone(t *testing.T) {
 		{"undo 3", 0, []string{"The change to 0.3 is undone; the configuration is 0.5 now\n"}, ""},
 		{"show 5", 0, []string{`type="web"/>`, "db"}, "web2"},
 		{"undo 3", 105, []string{"are missing"}, ""}, // writes to CIB_file do not appear in the node's change log
-		{"log 99", 105, []string{"no such change"}, ""},
+		{"log 99", 105, []string{"no matching change"}, ""},
 		{"show", 64, []string{"needs a version"}, ""},
 		{"shwo 3", 64, []string{"unknown command"}, ""},
 		{"undo x", 64, []string{`"x" is not a version`}, ""},

@@ -162,7 +162,8 @@ func (c *invocation) set(ctx context.Context, given []string) error {
 		value = strings.TrimRight(line, "\r\n")
 	}
 	if now := c.configuredValue(ctx); now != "" && now != secret.Placeholder && now != value {
-		return exit.Errorf(exit.Config, "ERROR: the configuration has another value for %s parameter %s; please delete it first", c.key.Resource, c.key.Param)
+		return exit.Errorf(exit.Config, "ERROR: resource %s already has a different value for parameter %s in the CIB; "+
+			"please delete it first", c.key.Resource, c.key.Param)
 	}
 	return c.storeSecret(ctx, value)
 }

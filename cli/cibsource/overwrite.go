@@ -23,7 +23,7 @@ func Overwrite(path string, text []byte) error {
 		return errors.Join(err, f.Close())
 	}
 	if err := writeAndClose(f, text); err != nil {
-		return fmt.Errorf("%w; the intended content is in %s", err, spare)
+		return fmt.Errorf("%w; the content that could not be written is saved in %s", err, spare)
 	}
 	return os.Remove(spare)
 }

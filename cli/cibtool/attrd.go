@@ -134,7 +134,7 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 		return nil, err
 	}
 	if !refresh && (f.changed("update-both") || f.delayOnly) && f.delay == "" {
-		return nil, exit.Errorf(exit.Usage, "attrd_updater: Updating the dampening needs --delay")
+		return nil, exit.Errorf(exit.Usage, "attrd_updater: --delay is required to update the dampening")
 	}
 	store, err := cibsource.Open(io)
 	if err != nil {

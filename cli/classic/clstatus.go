@@ -157,7 +157,8 @@ func (c *cluster) describeLinks(ctx context.Context, p peer, list bool, device s
 	}
 	up, known := links[device]
 	if !known {
-		return exit.Errorf(exitBadCommand, "ERROR: no link to %s is named %s: use listhblinks to list the links", p.name, device)
+		return exit.Errorf(exitBadCommand, "ERROR: node %s has no link named %s: use listhblinks to list the links",
+			p.name, device)
 	}
 	c.io.Printf("%s\n", ifElse(up, "up", "dead"))
 	return nil

@@ -66,11 +66,13 @@ func (v view) preferredNodes() map[string]string {
 func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {
-		return nil, errors.New("no service was converted from haresources: use crm resource move or crm node standby")
+		return nil, errors.New("this command moves only services that were converted from haresources, and there are none: " +
+			"use crm resource move or crm node standby")
 	}
 	takes := func(node string) bool { return (node == v.self) != give }
 	if !slices.ContainsFunc(v.availableNodes(), takes) {
-		return nil, errors.New("the node that would take the services is offline, in standby or in maintenance: see crm_mon -1")
+		return nil, errors.New("no node can take over the services, because the target is offline, " +
+			"in standby or in maintenance: see crm_mon -1")
 	}
 	var updates []cib.AttrUpdate
 	for _, home := range homes {

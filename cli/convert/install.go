@@ -51,8 +51,9 @@ func (c *conversion) isConfigured() (bool, error) {
 	}
 	now := c.checksumFile()
 	if applied, _ := os.ReadFile(now.path); !bytes.Equal(applied, now.data) {
-		c.io.Errorf("warning: the files in %s have changed or were never converted; %s and the CIB are used as they are. "+
-			"To use the files, run `quorate convert %s --apply` on each node\n", c.from, c.io.Paths.CorosyncConf(), c.stack)
+		c.io.Errorf("warning: the files in %s are ignored, because their current content has not been converted; "+
+			"the cluster uses the existing %s and CIB. To use the files, run `quorate convert %s --apply` on each node\n",
+			c.from, c.io.Paths.CorosyncConf(), c.stack)
 	}
 	return true, c.checkOldStackStopped()
 }
@@ -95,7 +96,8 @@ func (c *conversion) checkInstallable(p *plan.Plan) error {
 	// A conversion at startup must not generate a random key. If each node generated its
 	// own key, the nodes could not communicate, and each node would run all services.
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
-		return fmt.Errorf("the source files contain no secret: run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
+		return fmt.Errorf("cannot derive an authkey, because the files to convert contain no secret: "+
+			"run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
 	}
 	return c.checkOldStackStopped()
 }
@@ -174,7 +176,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("apply to the running cluster: %w; it is safe to try again", err)
+		return fmt.Errorf("cannot apply the converted CIB to the running cluster: %w; it is safe to try again", err)
 	}
 	c.io.Printf("Applied; the cluster has the new CIB. Run the same command on the other nodes, then run corosync-cfgtool -R on one node.\n")
 	return nil
@@ -196,7 +198,7 @@ func (c *conversion) backUp(running *etree.Element) error {
 		if data, err := os.ReadFile(path); err == nil {
 			kept[filepath.Base(path)] = data
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("back up: %w", err)
+			return fmt.Errorf("read a file to back it up: %w", err)
 		}
 	}
 	if len(kept) == 0 {
@@ -204,15 +206,15 @@ func (c *conversion) backUp(running *etree.Element) error {
 	}
 	parent := c.io.Paths.Abs("/var/backups")
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return fmt.Errorf("back up: %w", err)
+		return fmt.Errorf("create the backup directory: %w", err)
 	}
 	dir, err := os.MkdirTemp(parent, "quorate-convert-"+time.Now().Format("20060102-150405-"))
 	if err != nil {
-		return fmt.Errorf("back up: %w", err)
+		return fmt.Errorf("create the backup directory: %w", err)
 	}
 	for name, data := range kept {
 		if err := atomicfile.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
-			return fmt.Errorf("back up: %w", err)
+			return fmt.Errorf("write a backup file: %w", err)
 		}
 	}
 	c.io.Printf("The previous configuration is saved in %s\n", dir)

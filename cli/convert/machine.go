@@ -54,7 +54,7 @@ func Devices() (map[string][]netip.Prefix, error) {
 	for _, d := range all {
 		addrs, err := d.Addrs()
 		if err != nil {
-			return nil, fmt.Errorf("addresses of %s: %w", d.Name, err)
+			return nil, fmt.Errorf("list the addresses of interface %s: %w", d.Name, err)
 		}
 		devices[d.Name] = nil
 		for _, a := range addrs {

@@ -248,7 +248,7 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		return exitError
 	}
 	for _, k := range report.Kept {
-		c.io.Errorf("Takes effect after a restart: %s\n", k)
+		c.io.Errorf("This change takes effect only after a restart: %s\n", k)
 	}
 	c.io.Printf("Done\n")
 	return exitOK

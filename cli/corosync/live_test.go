@@ -70,7 +70,7 @@ func TestReloadReportsErrorsAndSettingsThatNeedARestart(t *testing.T) {
 	}
 	broken.Store(false)
 	out, errs, code = run(t, root, "corosync-cfgtool -R")
-	if out != "Reloading corosync.conf...\nDone\n" || errs != "Takes effect after a restart: totem.netmtu: 1500 → 1400\n" || code != 0 {
+	if out != "Reloading corosync.conf...\nDone\n" || errs != "This change takes effect only after a restart: totem.netmtu: 1500 → 1400\n" || code != 0 {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
 	if _, _, code := run(t, root, "corosync-cmapctl config.reload_error_message"); code != 1 {

@@ -214,7 +214,7 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	if sh.hasPendingChanges() {
-		sh.warn("changes that have not been committed to %s are not sent to the cluster", name)
+		sh.warn("your uncommitted changes are not part of shadow CIB %s, so they are not sent to the cluster", name)
 	}
 	onCluster := *sh
 	onCluster.io, onCluster.session, onCluster.undos = cibsource.Real(sh.io), nil, nil

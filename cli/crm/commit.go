@@ -106,7 +106,7 @@ func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
 		return err
 	}
 	if err := sh.beginConfigure(ctx); err != nil {
-		return fmt.Errorf("the changes were committed, but: %w", err)
+		return fmt.Errorf("the changes were committed, but the configuration could not be read again: %w", err)
 	}
 	return sh.awaitAndExplain(ctx, changed)
 }
@@ -199,7 +199,7 @@ func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode co
 	}
 	for _, e := range f.errors {
 		if mode.force {
-			sh.warn("overridden by force: %s", e)
+			sh.warn("ignoring this error because the commit is forced: %s", e)
 		} else {
 			sh.io.Errorf("ERROR: %s\n", e)
 		}

@@ -280,7 +280,7 @@ func defineHandler(kind string) handler {
 			return err
 		}
 		if kind == "ms" {
-			sh.info("ms is the older form of: clone ID RESOURCE meta promotable=true")
+			sh.info("ms is an older syntax; the current syntax is: clone ID RESOURCE meta promotable=true")
 		}
 		sh.checkNewObject(ctx, list)
 		return nil

@@ -100,8 +100,8 @@ func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) 
 		}
 		f, err := forecast.Of(conf.Base(), conf.Root(), time.Now())
 		if f.Disturbs {
-			return fmt.Errorf("the constraint stays, because resources would move again without it; raise "+
-				"resource-stickiness, then run 'crm resource clear %s'", id)
+			return fmt.Errorf("the location constraint was not removed, because resources would move again without it; "+
+				"raise resource-stickiness, then run 'crm resource clear %s'", id)
 		}
 		return err
 	})

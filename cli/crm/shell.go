@@ -205,7 +205,7 @@ func (sh *shell) resolve(word string) (*command, error) {
 		}
 		if len(found) == 1 {
 			if sh.interactive {
-				sh.info("%q is accepted as %q", word, commands[found[0]].name)
+				sh.info("interpreting %q as the command %q", word, commands[found[0]].name)
 			}
 			return &commands[found[0]], nil
 		}

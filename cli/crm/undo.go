@@ -46,8 +46,8 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 			"undo that commit first")
 	case span > 0:
 		if options.Read(now, time.Now()).Bool("enable-acl") {
-			sh.warn("until the commit is confirmed, any user who may read the cluster properties can read the " +
-				"values that it changes")
+			sh.warn("until the commit is confirmed, the values that it changes are visible to every user who may read the " +
+				"cluster properties")
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
@@ -118,7 +118,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 	changed, err := sh.submit(ctx, back, commitMode{undoes: true})
 	if err == nil && len(changed) == 0 {
-		sh.info("No part of that change is still in effect")
+		sh.info("There is nothing to undo, because no part of that change is still in effect")
 	}
 	return err
 }
@@ -184,14 +184,14 @@ func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, e
 		}
 		switch client := document.Get(after, "update-client"); {
 		case client == trial.Client:
-			return version, fmt.Errorf("the cluster has already rolled back the last commit; use 'undo %d.%d' to "+
-				"apply it again", version.AdminEpoch, version.Epoch)
+			return version, fmt.Errorf("there is nothing to undo, because the cluster has already rolled back the last "+
+				"commit; to apply that commit again, use 'undo %d.%d'", version.AdminEpoch, version.Epoch)
 		case client == "crmd":
 		case document.Get(before, "validate-with") != document.Get(after,
 			"validate-with"), !sameConfiguration(trial.Without(before), trial.Without(after)):
 			return version, nil
 		}
 	}
-	return cib.Version{}, errors.New("found no change to undo in this node's history, which only root and " +
-		"hacluster can read")
+	return cib.Version{}, errors.New("found no change to undo in this node's change log; " +
+		"note that only root and hacluster can read the change log")
 }

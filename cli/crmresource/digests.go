@@ -22,7 +22,8 @@ func (k *invocation) showDigests() error {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a node name with -N/--node")
 	}
 	if k.r.Variant != status.Primitive {
-		return exit.Errorf(exit.UnimplementFeature, "crm_resource: %s has no digests of its own: specify a primitive", k.r.ID)
+		return exit.Errorf(exit.UnimplementFeature, "crm_resource: digests exist only for primitives, and %s is not a primitive",
+			k.r.ID)
 	}
 	list := k.c.Digests(k.r, k.n, k.o.overrides)
 	if k.o.as == "xml" {

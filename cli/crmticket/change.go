@@ -48,7 +48,7 @@ func (w *ticketChanges) check() error {
 	case given < values:
 		return exit.Errorf(exit.Usage, "Must supply attribute name with -S for -v %s", w.values[given])
 	case slices.Contains(w.names, "") || slices.Contains(w.names, "id") || slices.Contains(w.remove, "id"):
-		return exit.Errorf(exit.Usage, "A ticket cannot have an attribute of this name")
+		return exit.Errorf(exit.Usage, "A ticket attribute name must not be empty or 'id'")
 	case given+len(w.remove) == 0 && !w.grant && !w.revoke && !w.standby && !w.activate:
 		return exit.Errorf(exit.Usage, "Must supply a command")
 	}
@@ -134,7 +134,7 @@ func (c *invocation) replaceTicket(ctx context.Context) error {
 			return cibsource.Failed("Could not get local CIB", err)
 		}
 	}
-	return exit.Errorf(exit.Old, "Could not modify ticket: its state keeps changing")
+	return exit.Errorf(exit.Old, "Could not modify ticket: it keeps being changed concurrently; try again")
 }
 
 // exactPath returns an XPath expression that matches a ticket only while its attributes are unchanged.

@@ -138,7 +138,7 @@ func TestDeadDaemonIsRestarted(t *testing.T) {
 	if d := cmp.Diff([]string{"messagingd", "cibd", "cibd"}, daemonsWithEvent(notes, "start")); d != "" {
 		t.Error(d)
 	}
-	if !slices.Contains(lines, "cibd: ended (exit status 3): starting again in 100ms") {
+	if !slices.Contains(lines, "cibd: the daemon exited (exit status 3); restarting it in 100ms") {
 		t.Errorf("the exit is not reported in %q", lines)
 	}
 }
@@ -153,7 +153,7 @@ func TestFencedControllerStaysStopped(t *testing.T) {
 	if d := cmp.Diff([]string{"messagingd", "crmd"}, daemonsWithEvent(notes, "start")); d != "" {
 		t.Error(d)
 	}
-	if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "crmd: ended and stays stopped") }) {
+	if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "crmd: the daemon exited and will not be restarted") }) {
 		t.Errorf("the final exit is not reported in %q", lines)
 	}
 }

@@ -104,7 +104,7 @@ func (c *child) awaitReady(ctx context.Context) bool {
 	case <-c.notify.ready:
 	case <-c.final:
 	case <-late.C:
-		c.log.logf(c.name, "not ready yet; continuing with the next daemon")
+		c.log.logf(c.name, "the daemon is not ready yet; starting the next daemon anyway")
 	case <-ctx.Done():
 		return false
 	}
@@ -129,7 +129,8 @@ func (c *child) supervise() {
 		default:
 		}
 		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == daemon.ExitFinal {
-			c.log.logf(c.name, "ended and stays stopped: see its last log lines for the reason, then restart quorate run")
+			c.log.logf(c.name, "the daemon exited and will not be restarted: see its last log lines for the reason, "+
+				"then restart quorate run")
 			close(c.final)
 			<-c.stop
 			return
@@ -137,7 +138,7 @@ func (c *child) supervise() {
 		if time.Since(began) > steadyAfter {
 			wait = firstBackoff
 		}
-		c.log.logf(c.name, "ended (%v): starting again in %v", describe(err), wait)
+		c.log.logf(c.name, "the daemon exited (%v); restarting it in %v", describe(err), wait)
 		select {
 		case <-c.stop:
 			return
@@ -188,7 +189,7 @@ func (c *child) stopOnDemand(p *os.Process, ended <-chan struct{}) {
 	select {
 	case <-ended:
 	case <-late.C:
-		c.log.logf(c.name, "did not stop within %v: killed", c.gracePeriod)
+		c.log.logf(c.name, "killing the daemon because it did not stop within %v", c.gracePeriod)
 		_ = p.Kill()
 	}
 }
@@ -206,7 +207,7 @@ func (c *child) killIfHung(p *os.Process, ended <-chan struct{}) {
 		case <-c.notify.alive:
 			silence.Reset(c.hangLimit)
 		case <-silence.C:
-			c.log.logf(c.name, "sent no watchdog ping for %v: killed", c.hangLimit)
+			c.log.logf(c.name, "killing the daemon because it sent no watchdog ping for %v", c.hangLimit)
 			_ = p.Kill()
 			return
 		}

@@ -90,14 +90,15 @@ func (o *options) loadCorosyncConf(io *cli.IO) (*conf.Config, error) {
 	if o.ring == "" && io.Env("CIB_file") != "" {
 		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {
 			return nil, exit.Errorf(exit.Usage,
-				"a saved CIB does not describe links or an arbiter: specify the cluster's corosync.conf with --config")
+				"cannot check the loss of a link or an arbiter from a saved CIB alone: "+
+					"specify the cluster's corosync.conf with --config")
 		}
 		io.Errorf("Without --config, the analysis assumes one vote per node and two_node for two nodes, and ignores links.\n")
 		return nil, nil
 	}
 	ring, err := conf.Load(cmp.Or(o.ring, io.Paths.CorosyncConf()))
 	if err != nil {
-		return nil, exit.Errorf(exit.Config, "votes and links are unknown: %v", err)
+		return nil, exit.Errorf(exit.Config, "cannot read the votes and links from corosync.conf: %v", err)
 	}
 	return ring, nil
 }

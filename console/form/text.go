@@ -87,7 +87,8 @@ func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text st
 		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // conflicts are expected, because the secrets were masked
 		for nv := range document.All(f.root, "nvpair") {
 			if document.Get(nv, "value") == records.Hidden {
-				return fmt.Errorf("%s was renamed or copied; enter its secret again", document.ID(nv))
+				return fmt.Errorf("the hidden value of %s cannot be kept, because the entry was renamed or copied; "+
+					"enter the secret again", document.ID(nv))
 			}
 		}
 		return nil

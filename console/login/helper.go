@@ -71,7 +71,7 @@ func (h Helper) authenticate(ctx context.Context, q request) (string, error) {
 	case q.Op == opSummary:
 		return h.Become(ctx, daemonUser)
 	case q.Op != opLogin:
-		return "", errors.New("the first request is not a login request")
+		return "", errors.New("the first request to the login helper must be a login request")
 	case !isValidUserName(q.User):
 		return "", errors.New("invalid user name")
 	case len(q.Password) == 0 || len(q.Password) > maxPassword || bytes.IndexByte(q.Password, 0) >= 0:
@@ -100,7 +100,7 @@ func (h Helper) open(ctx context.Context, q request) (*os.File, error) {
 	case q.Op == opReport:
 		return h.run(ctx, "../../sbin/quorate", "crm_report", "--collect", "--from=@"+strconv.FormatInt(q.From, 10))
 	case q.Op != opConnect || !slices.Contains([]string{"cibd", "crmd", "lrmd", "messagingd"}, q.Daemon):
-		return nil, errors.New("unknown request")
+		return nil, errors.New("the login helper does not support the requested operation or daemon")
 	}
 	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: h.Paths.Socket(q.Daemon)})
 	if err != nil {

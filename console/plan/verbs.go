@@ -80,7 +80,7 @@ func onNode(do func(*builder, *view.Node) error) func(*builder) error {
 func (b *builder) remedy() error {
 	var edits []explain.Edit
 	if json.Unmarshal([]byte(b.q.Get("edits")), &edits) != nil || len(edits) == 0 || slices.ContainsFunc(edits, view.Unsafe) {
-		return errors.New("the console does not offer this remedy")
+		return errors.New("the requested fix is invalid, or too risky to be applied from the console")
 	}
 	return b.applyEdits(edits...)
 }

@@ -239,7 +239,7 @@ func TestRootlessDaemonsAreRestarted(t *testing.T) {
 			t.Fatalf("%d processes of %s, want one", found, d.name)
 		}
 		lab.Until(t, settleTimeout, d.name+" is started again", func() error {
-			if !strings.Contains(active.Log()[len(before):], "starting again") {
+			if !strings.Contains(active.Log()[len(before):], "restarting it in") {
 				return errors.New("the restart has not been logged")
 			}
 			return nil

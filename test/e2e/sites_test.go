@@ -40,10 +40,10 @@ func newBoothSites(t *testing.T) *cluster {
 	c.onAll("crm cluster geo_join -y -c node1" + siteList)
 	for line, want := range map[string]string{
 		geoInit + " -t other":                                      "has another /etc/booth/booth.conf",
-		strings.Replace(geoInit, ".102", ".12", 1):                 "give the site an unused address",
-		"crm cluster geo_join -y -c node1 -s west=198.51.100.102":  "this cluster is named node2",
+		strings.Replace(geoInit, ".102", ".12", 1):                 "choose an unused address",
+		"crm cluster geo_join -y -c node1 -s west=198.51.100.102":  "this cluster, node2, is not one of the sites",
 		"crm cluster geo_join -y -c node1 -s node2=198.51.100.104": "is not a site in booth.conf",
-		"crm cluster geo_init_arbitrator -y -c node1":              "is a cluster node",
+		"crm cluster geo_init_arbitrator -y -c node1":              "a cluster node cannot be the arbitrator",
 	} {
 		if r := c.runAs(two, "root", line); r.Code == 0 || !strings.Contains(r.Stderr, want) {
 			t.Errorf("want %q: %v", want, r)

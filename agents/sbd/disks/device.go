@@ -76,7 +76,7 @@ func (d *device) read(slots int) ([]byte, error) {
 	b := alignedBuffer(sbd.Size(slots, d.sector))
 	_, err := d.ReadAt(b, d.base)
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("the disk is too small: %d bytes are needed", d.base+int64(sbd.Size(sbd.MaxSlots, d.sector)))
+		err = fmt.Errorf("the disk is too small for SBD, which needs %d bytes", d.base+int64(sbd.Size(sbd.MaxSlots, d.sector)))
 	}
 	return b, err
 }

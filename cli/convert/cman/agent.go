@@ -52,7 +52,8 @@ func (c *converter) convertResource(e *etree.Element, in scope) *plan.Resource {
 		}
 		return &plan.Resource{Class: "lsb", Type: name}
 	case "smb", "samba":
-		c.Warnf(c.locationOf(e), "<%s> becomes /etc/init.d/smb with the machine's smb.conf: in that file, bind Samba to the service's address", e.Tag)
+		c.Warnf(c.locationOf(e), "<%s> is converted to /etc/init.d/smb, which uses the machine's own smb.conf: "+
+			"edit that file to bind Samba to the service's address", e.Tag)
 		return &plan.Resource{Class: "lsb", Type: "smb"}
 	case "nfsexport":
 		c.Notef(c.locationOf(e), "each nfsclient becomes an export; the NFS server must run on each node")
@@ -130,7 +131,7 @@ func (c *converter) filesystem(r *plan.Resource, e *etree.Element) {
 		r.Params.Set("fstype", "none", "")
 		r.Params.Set("options", strings.TrimSuffix("bind,"+r.Params.Get("options"), ","), "")
 	case "clusterfs":
-		c.Warnf(c.locationOf(e), "<clusterfs> is mounted with its service, but GFS2 needs the lock manager dlm, which this cluster does not run")
+		c.Warnf(c.locationOf(e), "<clusterfs> may fail to mount: GFS2 needs the lock manager dlm, which this cluster does not run")
 	}
 	r.Params.Set("force_unmount", c.flag(e, "force_unmount", false), "")
 	if c.flag(e, "force_fsck", false) {
@@ -142,7 +143,7 @@ func (c *converter) address(e *etree.Element) *plan.Resource {
 	ip, mask, _ := strings.Cut(c.text(e, "address"), "/")
 	r, err := plan.Address(ip, mask)
 	if err != nil {
-		c.Errorf(c.locationOf(e), "address of <ip>: %v", err)
+		c.Errorf(c.locationOf(e), "<ip> has an invalid address attribute: %v", err)
 		return nil
 	}
 	r.Params.Set("nic", c.text(e, "prefer_interface"), "")

@@ -72,7 +72,7 @@ func (c *converter) warnUnused(e *etree.Element) {
 	}
 	for _, a := range e.Attr {
 		if !read[a.FullKey()] && a.Value != "" {
-			c.Warnf(c.locationOf(e), "%s of <%s> has no effect", a.FullKey(), e.Tag)
+			c.Warnf(c.locationOf(e), "attribute %s of <%s> has no effect", a.FullKey(), e.Tag)
 		}
 	}
 	for _, child := range e.ChildElements() {

@@ -43,8 +43,8 @@ func (c *converter) convertFencing() {
 	for _, e := range c.findAll(c.root, "fencedevices", "fencedevice") {
 		if isManualFencing(e) {
 			c.markRead(e, "name", "agent")
-			c.Warnf(c.locationOf(e), "fence_manual is not a device: if fencing is on, confirm that a node is off with "+
-				"stonith_admin --confirm NODE")
+			c.Warnf(c.locationOf(e), "fence_manual is not converted to a fence device: if fencing is enabled, "+
+				"confirm that a node is off with stonith_admin --confirm NODE")
 		}
 	}
 	unfenced := slices.DeleteFunc(c.findAll(c.root, "clusternodes", "clusternode"), f.convertNodeMethods)
@@ -68,7 +68,8 @@ func (c *converter) blockInsteadOfFencing() {
 			if r.Stop.OnFail == "fence" {
 				r.Stop.OnFail = "block"
 				c.Warnf(c.locationOf(nil),
-					"self_fence of %s has no effect without a fence device: a failed stop blocks %s", r.ID, s.ID)
+					"self_fence of %s has no effect without a fence device: if that resource fails to stop, service %s is blocked",
+					r.ID, s.ID)
 			}
 		}
 	}

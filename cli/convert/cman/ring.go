@@ -25,7 +25,8 @@ func (c *converter) convertNodes() {
 			Why:   c.withLocation(e, "clusternode"),
 		}
 		if slices.ContainsFunc(c.Nodes, func(m plan.Node) bool { return m.ID == n.ID || strings.EqualFold(m.Name, n.Name) }) {
-			c.Errorf(c.locationOf(e), "clusternode %s with nodeid %d: an earlier node has the same name or nodeid", n.Name, n.ID)
+			c.Errorf(c.locationOf(e), "clusternode %s (nodeid %d) has the same name or nodeid as an earlier node; "+
+				"both must be unique", n.Name, n.ID)
 		}
 		n.AddLink(n.Name, "cman also used the address that the node name resolves to")
 		for _, alt := range c.findAll(e, "altname") {

@@ -30,7 +30,7 @@ func (c *converter) convertServices() {
 	for _, e := range elements {
 		name := c.requiredText(e, "name")
 		if named[e.Tag+":"+name] != nil {
-			c.Errorf(c.locationOf(e), "an earlier %s is named %q too", e.Tag, name)
+			c.Errorf(c.locationOf(e), "more than one %s is named %q; names must be unique", e.Tag, name)
 		}
 		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "its resources in the order in which rgmanager started them")}
 		if s.ID != name && name != "" {
@@ -69,7 +69,8 @@ func (c *converter) convertService(s *plan.Service, e *etree.Element) {
 	if domain := find(c.findAll(c.root, "rm", "failoverdomains", "failoverdomain"), "name", name); domain != nil {
 		c.convertDomain(s, domain)
 	} else {
-		c.Warnf(c.locationOf(e), "no failoverdomain is named %q: %s runs on any node, as under rgmanager", name, s.ID)
+		c.Warnf(c.locationOf(e), "failoverdomain %q does not exist, so %s may run on any node, as it did under rgmanager",
+			name, s.ID)
 	}
 }
 
@@ -109,17 +110,20 @@ func (c *converter) convertDomain(s *plan.Service, domain *etree.Element) {
 		priority, err := strconv.Atoi(c.text(e, "priority"))
 		same := func(n string) bool { return strings.EqualFold(n, node) }
 		if !slices.ContainsFunc(c.Names(), same) {
-			c.Warnf(c.locationOf(e), "%q of domain %s is not a clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
+			c.Warnf(c.locationOf(e), "member %q of domain %s is left out, because it is not a clusternode%s",
+				node, name, plan.Meant(node, c.Names()))
 			continue
 		}
 		i := slices.IndexFunc(outside, same)
 		if i < 0 {
-			c.Warnf(c.locationOf(e), "%s is in domain %s twice: the rest of the domain is ignored, as in rgmanager", node, name)
+			c.Warnf(c.locationOf(e), "%s is listed twice in domain %s, so the members after it are ignored, "+
+				"as they were by rgmanager", node, name)
 			break
 		}
 		if ordered {
 			if err != nil || priority < 1 || priority >= lastPriority {
-				c.Warnf(c.locationOf(e), "%s has no priority from 1 to 100, so it comes last in domain %s", node, name)
+				c.Warnf(c.locationOf(e), "the priority of %s is missing or not between 1 and 100, "+
+					"so the node comes last in domain %s", node, name)
 				priority = lastPriority
 			}
 			score -= priorityStep * priority

@@ -46,8 +46,8 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	list := walk(e, scope{service: service})
 	order := func(a, b member) int { return cmp.Compare(a.independence, b.independence) }
 	if !slices.IsSortedFunc(list, order) {
-		c.Warnf(c.locationOf(e), "each __independent_subtree of %s now starts last: remove the attribute from resources "+
-			"that others depend on", service)
+		c.Warnf(c.locationOf(e), "the start order of %s changes, because resources with __independent_subtree now start "+
+			"last: remove that attribute from resources that others depend on", service)
 		slices.SortStableFunc(list, order)
 	}
 	var out []*plan.Resource
@@ -121,11 +121,12 @@ func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element 
 	def := cmp.Or(find(shared, "name", ref), find(shared, "address", ref))
 	switch other := c.usedBy[def]; {
 	case def == nil:
-		c.Errorf(c.locationOf(e), "ref=%q names no <%s> in <resources>", ref, e.Tag)
+		c.Errorf(c.locationOf(e), "ref=%q does not match any <%s> in <resources>", ref, e.Tag)
 	case other == "" || e.Tag == "nfsexport" || e.Tag == "nfsclient":
 		c.usedBy[def] = service
 	case e.Tag == "ip" || e.Tag == "fs":
-		c.Errorf(c.locationOf(e), "%s %s is used by %s too, but cannot be active on two nodes", e.Tag, ref, other)
+		c.Errorf(c.locationOf(e), "%s %s is also used by service %s, but it cannot be active on two nodes: "+
+			"use it in only one service", e.Tag, ref, other)
 	default:
 		c.Warnf(c.locationOf(e), "%s %s is used by %s too: each service will mistake the other's instance for its own and "+
 			"stop it; make it a clone", e.Tag, ref, other)

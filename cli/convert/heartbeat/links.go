@@ -44,14 +44,16 @@ func (c *converter) convertLinks() {
 			named = true
 			c.addLink(m, c.Names())
 			if len(m.peers) > 0 {
-				c.Warnf(m.at, "ucast %s %s does not give an address for every node, so the node names are used: add a ucast line for each node, or run the conversion on a cluster node", m.device, strings.Join(m.peers, " "))
+				c.Warnf(m.at, "node names are used as link addresses, because `ucast %s %s` does not give an address for "+
+					"every node: add a ucast line for each node, or run the conversion on a cluster node",
+					m.device, strings.Join(m.peers, " "))
 			}
 		default:
 			for i, n := range c.Nodes {
 				addrs[i] = linkName(n.Name, m.device)
 			}
 			c.addLink(m, addrs)
-			c.Warnf(m.at, "the link on %s needs addresses: put %s into /etc/hosts, or add a ucast line for each node",
+			c.Warnf(m.at, "the nodes' addresses on %s are unknown: define %s in /etc/hosts, or add a ucast line for each node",
 				m.device, strings.Join(addrs, " and "))
 		}
 	}

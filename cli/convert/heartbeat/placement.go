@@ -34,12 +34,14 @@ const (
 
 func (c *converter) failback() bool {
 	for _, d := range c.config.all("nice_failback") {
-		c.Warnf(d.at, "nice_failback is obsolete: it prevents failback in heartbeat 1 but not in heartbeat 3; set auto_failback to on or off instead")
+		c.Warnf(d.at, "nice_failback is obsolete, and heartbeat 1 and 3 treat it differently: "+
+			"set auto_failback to on or off instead")
 	}
 	d := c.config.last("auto_failback")
 	choice := c.parseChoice(d, "legacy")
 	if d.name == "" || choice == "legacy" {
-		c.Warnf(d.at, "auto_failback is missing or legacy, so services fail back: set it to on or off")
+		c.Warnf(d.at, "services will move back to their preferred node, because auto_failback is not set or is legacy: "+
+			"set it to on or off")
 		return true
 	}
 	return choice == on
@@ -87,7 +89,8 @@ func (c *converter) convertPingNodes(ipfail directive, deadping time.Duration) [
 		case d.name == "ping_group" && len(d.args) < 2:
 			c.Errorf(d.at, "ping_group needs a name and at least one address")
 		case ipfail.name == "" && !c.in.Ping:
-			c.Warnf(d.at, "%s does not move services without ipfail, as under heartbeat: add `respawn hacluster ipfail`, or use --ping", d.name)
+			c.Warnf(d.at, "%s has no effect without ipfail, as under heartbeat: "+
+				"to move services when connectivity is lost, add `respawn hacluster ipfail` or use --ping", d.name)
 		case d.name == "ping_group":
 			add(d, d.args[0], d.args[1:]...)
 		default:

@@ -161,7 +161,7 @@ func (c *converter) checkRespawnPrograms() (ipfail directive) {
 		c.Warnf(d.at, "compression %q is neither zlib nor bz2; the setting is ignored", d.value())
 	}
 	for _, d := range c.config.all("hbaping", "quorum_server") {
-		c.Warnf(d.at, "%s has no effect: a quorum device with heuristics can take its place", d.name)
+		c.Warnf(d.at, "%s has no effect: configure a quorum device with heuristics instead", d.name)
 	}
 	return ipfail
 }

@@ -51,7 +51,7 @@ func ParseSites(list string) ([]Site, error) {
 			return nil, fmt.Errorf("expected a cluster's name and an IP address, as in east=192.0.2.1, not %q", item)
 		}
 		if slices.ContainsFunc(sites, func(s Site) bool { return s.Cluster == name || s.Address == addr }) {
-			return nil, fmt.Errorf("%s: each site needs a unique name and a unique address", item)
+			return nil, fmt.Errorf("site %s has the same name or address as an earlier site; both must be unique", item)
 		}
 		sites = append(sites, Site{name, addr})
 	}
@@ -101,8 +101,8 @@ func (c Config) validate() error {
 		}
 	}
 	if voters < minVoters {
-		wrong = append(wrong, errors.New("no majority would remain after the loss of a site: name three sites, or "+
-			"two and an arbitrator"))
+		wrong = append(wrong, errors.New("too few members to keep a majority after the loss of a site: "+
+			"specify three sites, or two sites and an arbitrator"))
 	}
 	if len(c.Tickets) == 0 {
 		wrong = append(wrong, errors.New("there is nothing to arbitrate: specify at least one ticket"))
@@ -113,7 +113,8 @@ func (c Config) validate() error {
 		}
 	}
 	if c.Expire < minLease {
-		wrong = append(wrong, fmt.Errorf("a ticket that expires after %d s cannot be renewed in time: use an expiry of %d or more",
+		wrong = append(wrong, fmt.Errorf("a ticket expiry of %d seconds leaves too little time for renewal: "+
+			"use %d seconds or more",
 			c.Expire, minLease))
 	}
 	return errors.Join(wrong...)

@@ -19,14 +19,14 @@ func TestInvalidBoothConfigurationsAreRejected(t *testing.T) {
 	}{
 		{two, "192.0.2.3", "a;b", 600, "site = 192.0.2.2\narbitrator = 192.0.2.3\nticket = a\n    expire = 600\n    acquire-after = 7\nticket = b\n"},
 		{two + " north=192.0.2.3", "", "a", 20, "retries = 5"},
-		{two, "", "a", 600, "no majority"},
+		{two, "", "a", 600, "too few members"},
 		{two, "192.0.2.2", "a", 600, "the arbitrator needs"},
 		{two, "192.0.2.3\nport = 1", "a", 600, "the arbitrator needs"},
 		{two, "192.0.2.3", "", 600, "specify at least one ticket"},
 		{two, "192.0.2.3", "a a", 600, "a unique name: a letter"},
 		{two, "192.0.2.3", "it's", 600, "a unique name: a letter"},
-		{two, "192.0.2.3", "a", 19, "an expiry of 20"},
-		{two + " east=192.0.2.3", "", "a", 600, "each site needs"},
+		{two, "192.0.2.3", "a", 19, "use 20 seconds or more"},
+		{two + " east=192.0.2.3", "", "a", 600, "as an earlier site"},
 		{"east", "", "a", 600, "as in east="},
 	} {
 		var got string

@@ -178,9 +178,9 @@ func (c *Config) MakeTemplate(ids []string) error {
 		case !ok:
 			return c.missing(id, "")
 		case o.Kind.Name != "primitive" || document.Get(o.Element, "template") != "":
-			return fmt.Errorf("%s is not a standalone primitive", id)
+			return fmt.Errorf("%s must be a primitive that is not based on a template", id)
 		case len(list) > 0 && !sameAgent(o.Element, list[0]):
-			return fmt.Errorf("%s uses a different agent than %s", id, ids[0])
+			return fmt.Errorf("%s and %s must use the same agent to share a template", id, ids[0])
 		}
 		list = append(list, o.Element)
 	}

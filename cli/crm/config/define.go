@@ -35,7 +35,8 @@ func (c *Config) create(o grammar.Object) error {
 		c.mergePairs(old.Element, o.Element)
 		return nil
 	case exists && isOptions(o):
-		return fmt.Errorf("%s is a %s, not a set of options for %s", o.ID, old.Kind.Name, o.Kind.Name)
+		return fmt.Errorf("the ID %s already belongs to a %s, so it cannot be used for a %s set",
+			o.ID, old.Kind.Name, o.Kind.Name)
 	case exists:
 		text := fmt.Sprintf("Cannot create %s with ID '%s': Found existing %s with same ID.", o.Kind.Name, o.ID, old.Kind.Name)
 		if o.Kind.Name == grammar.FencingTopology {
@@ -161,7 +162,7 @@ func (c *Config) mergeNode(o grammar.Object) error {
 		return c.put(o, nil)
 	}
 	if id != "" && id != old.ID {
-		return fmt.Errorf("node %s has the id %s, not %s", name, old.ID, id)
+		return fmt.Errorf("node %s already has the id %s, which cannot be changed to %s", name, old.ID, id)
 	}
 	for _, attr := range []string{"type", "description"} {
 		if v := document.Get(o.Element, attr); v != "" {

@@ -86,7 +86,7 @@ func (f *Findings) addMachine(a Answer) {
 		f.fail("%s: not running: %s; run 'crm cluster start %[1]s'", a.Node, stopped)
 	}
 	if n := a.number("links"); n > 0 {
-		f.fail("%s: links down: %d; run 'crm corosync status' on that node", a.Node, n)
+		f.fail("%s: %d link(s) are down; run 'crm corosync status' on that node", a.Node, n)
 	}
 	if used := a.number("disk"); used >= fullDisk {
 		f.fail("%s: the disk of /var/lib/pacemaker is %d%% full; make room for the CIB", a.Node, used)
@@ -130,7 +130,7 @@ func (f *Findings) AddCluster(c *status.Cluster) {
 	}
 	f.Errors = append(f.Errors, c.Errors...)
 	if len(c.Failed) > 0 {
-		f.fail("failed resource actions: %d; see crm status, then crm resource cleanup", len(c.Failed))
+		f.fail("%d resource action(s) have failed; see crm status, then run crm resource cleanup", len(c.Failed))
 	}
 	if !c.Options.FencingEnabled || !c.HaveFencing {
 		f.warn("there is no fencing, so a node that hangs may run a resource twice; add a device and set stonith-enabled=true")

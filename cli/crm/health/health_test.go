@@ -25,7 +25,7 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 		"authkey other":          {err: "authkey differs"},
 		"stopped cibd":           {err: "not running: cibd"},
 		"disk 99":                {err: "99% full"},
-		"links 1":                {err: "links down"},
+		"links 1":                {err: "link(s) are down"},
 	} {
 		f := OfMachines([]Answer{answer("a", well), answer("b", fact+"\n"+well)})
 		if !only(f.Errors, want.err) || !only(f.Warnings, want.warning) {

@@ -97,8 +97,8 @@ func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
 		return nil, err
 	}
 	if f.Value("quorum.device.model") != "" {
-		return nil, errors.New("the quorum device identifies the cluster by its name: run 'crm cluster remove " +
-			"--qdevice' first")
+		return nil, errors.New("cannot rename the cluster while it uses a quorum device, " +
+			"which identifies the cluster by name: run 'crm cluster remove --qdevice' first")
 	}
 	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {

@@ -41,7 +41,8 @@ func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 	// provisioning script that runs twice would overwrite the node's configuration.
 	if f, err := c.conf(ctx, c.Fleet.Self); err == nil && f.Index(c.Fleet.Self) >= 0 {
 		if _, err := c.Fleet.ReadFile(ctx, c.Fleet.Self, "/var/lib/pacemaker/cib/cib.xml"); err == nil {
-			return nil, fmt.Errorf("%s is a node of the cluster %q: start it with crm cluster start, or move %s away to create a new cluster",
+			return nil, fmt.Errorf("%s already belongs to the cluster %q: start it with crm cluster start, "+
+				"or move %s away to create a new cluster",
 				c.Fleet.Self, f.Value("totem.cluster_name"), ringconf.Path)
 		}
 	}

@@ -48,7 +48,7 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	// which must not be able to choose where root writes on this machine.
 	b.keyPath = path.Clean(keys[0])
 	if path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
-		return b, fmt.Errorf("%s stores the booth key in %s: move the key to the directory %s",
+		return b, fmt.Errorf("the booth key on %s is %s, which is outside booth's directory: move the key to %s",
 			host, b.keyPath, path.Dir(boothconf.Path))
 	}
 	b.key, err = c.Fleet.ReadFile(ctx, host, b.keyPath)
@@ -74,7 +74,7 @@ func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (pla
 	name := f.Value("totem.cluster_name")
 	i := slices.IndexFunc(sites, func(s boothconf.Site) bool { return s.Cluster == name })
 	if i < 0 {
-		return nil, addr, fmt.Errorf("this cluster is named %s: add %[1]s=ADDRESS to --clusters", name)
+		return nil, addr, fmt.Errorf("this cluster, %s, is not one of the sites: add %[1]s=ADDRESS to --clusters", name)
 	}
 	addr = sites[i].Address
 	if !b.hasMember("site", addr) {
@@ -85,7 +85,8 @@ func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (pla
 		return nil, addr, err
 	}
 	if node := f.Index(addr.String()); node >= 0 {
-		return nil, addr, fmt.Errorf("%s is the address of node %s: give the site an unused address, which moves between nodes together with booth", addr, f.Names()[node])
+		return nil, addr, fmt.Errorf("the site address %s already belongs to node %s: choose an unused address, "+
+			"because the site address moves between nodes together with booth", addr, f.Names()[node])
 	}
 	plan, err = c.installBooth(ctx, b, f.Names(), "/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker")
 	return plan, addr, err
@@ -99,8 +100,8 @@ func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 	case err != nil:
 		return nil, err
 	case found[0].running:
-		return nil, errors.New("this machine is a cluster node, and booth-arbitrator.service would stop the " +
-			"cluster here: use another machine")
+		return nil, errors.New("a cluster node cannot be the arbitrator, " +
+			"because booth-arbitrator.service would stop the cluster on it: use another machine")
 	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.hasMember("arbitrator", a.prefix.Addr()) }):
 		return nil, fmt.Errorf("this machine does not have any of the arbitrator addresses in booth.conf, which are %v",
 			boothconf.Values(b.conf, "arbitrator"))
@@ -151,7 +152,8 @@ func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, prog
 			case err != nil:
 				return nil, err
 			case text != file.text:
-				return nil, fmt.Errorf("%s has a different %s: if that file is not in use, remove or rename it", host, file.path)
+				return nil, fmt.Errorf("%s already has the file %s with different content: if that file is not in use, "+
+					"remove or rename it", host, file.path)
 			}
 		}
 		if write.nodes != nil {

@@ -104,7 +104,8 @@ func (c Cluster) format(path, via string, hosts []string) Plan {
 			if err := errors.Join(err1, err2); err != nil || got == want {
 				return err
 			}
-			return fmt.Errorf("%s has a different disk at that path: use a path under /dev/disk/by-id", node)
+			return fmt.Errorf("the SBD device path refers to a different disk on %s: use a stable path under /dev/disk/by-id",
+				node)
 		},
 	}}
 }

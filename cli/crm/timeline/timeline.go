@@ -131,7 +131,8 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 			return tr, nil
 		}
 	}
-	return nil, errors.New("no such transition in this period; use 'history limit' to choose a longer period")
+	return nil, errors.New("no transition with matching actions was found in this period; " +
+		"use 'history limit' to choose a longer period")
 }
 
 // Around returns the log entries before and during a transition. The entries before it go back to

@@ -97,7 +97,7 @@ func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 			err = errors.Join(err, lockPages())
 		}
 		if err != nil {
-			log.Warn("memory is no longer locked", "error", err)
+			log.Warn("cannot keep the daemon's memory locked; paging may delay cluster messages", "error", err)
 			return
 		}
 	}

@@ -32,7 +32,7 @@ func setPriority(log *slog.Logger, u conf.Urgency) {
 			log.Info("threads have real-time priority", "priority", u.RealTime)
 			return
 		}
-		log.Warn("no real-time scheduling: a busy machine may delay the ring", "error", err,
+		log.Warn("cannot enable real-time scheduling; cluster messages may be delayed if the machine is busy", "error", err,
 			"remedy", "start the daemon through its systemd unit, or set system.sched_rr: no")
 	}
 	node.RaisePriority(log, u.Nice)
