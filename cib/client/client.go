@@ -6,6 +6,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"google.golang.org/grpc"
@@ -25,7 +26,8 @@ type Client struct {
 	errs    ipc.ErrorTable
 	user    string // the user to act as; "" means the user of this process
 	batcher *updateBatcher
-	reads   *queryStream
+	reads   *callStream[cibv1.Store_QueriesClient]
+	writes  *callStream[cibv1.Store_WritesClient]
 }
 
 var (
@@ -39,12 +41,16 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
+	api := cibv1.NewStoreClient(conn)
 	return &Client{
 		conn:    conn,
-		api:     cibv1.NewStoreClient(conn),
+		api:     api,
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
-		reads:   newQueryStream(),
+		reads:   newCallStream(api.Queries),
+		// The write stream must use gRPC's connection, because the daemon does not notice the end of
+		// a direct stream while a write is waiting. Any call option has that effect.
+		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil
 }
 
@@ -77,13 +83,16 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 }
 
 func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
+	streamed := c.streamWrite
 	if cib.Op(req.GetOp()) == cib.OpQuery {
-		if resp := c.reads.send(ctx, c.api, req); resp != nil {
-			return resp, nil
-		}
+		streamed = c.streamQuery
+	}
+	resp, err := streamed(ctx, req)
+	if !errors.Is(err, errNotStreamed) {
+		return resp, err
 	}
 	var daemon peer.Peer
-	resp, err := c.api.Do(ctx, req, grpc.Peer(&daemon))
+	resp, err = c.api.Do(ctx, req, grpc.Peer(&daemon))
 	if err != nil {
 		return nil, c.convertCallError(err, &daemon)
 	}
@@ -167,6 +176,7 @@ func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, er
 // Close implements [cib.Store]. It closes only the connection and does not stop the daemon.
 func (c *Client) Close() error {
 	c.reads.close()
+	c.writes.close()
 	return c.conn.Close()
 }
 

@@ -425,6 +425,105 @@ func (x *QueriesResponse) GetAnswer() *DoResponse {
 	return nil
 }
 
+// WritesRequest is one write.
+type WritesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Write *DoRequest             `protobuf:"bytes,1,opt,name=write,proto3" json:"write,omitempty"`
+	// How long the client waits for the answer. Without it, the daemon's default applies.
+	Timeout       *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WritesRequest) Reset() {
+	*x = WritesRequest{}
+	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WritesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WritesRequest) ProtoMessage() {}
+
+func (x *WritesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
+func (*WritesRequest) Descriptor() ([]byte, []int) {
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *WritesRequest) GetWrite() *DoRequest {
+	if x != nil {
+		return x.Write
+	}
+	return nil
+}
+
+func (x *WritesRequest) GetTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.Timeout
+	}
+	return nil
+}
+
+// WritesResponse is the answer to one write.
+type WritesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Answer        *DoResponse            `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WritesResponse) Reset() {
+	*x = WritesResponse{}
+	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WritesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WritesResponse) ProtoMessage() {}
+
+func (x *WritesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WritesResponse.ProtoReflect.Descriptor instead.
+func (*WritesResponse) Descriptor() ([]byte, []int) {
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *WritesResponse) GetAnswer() *DoResponse {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
 // Version is the version of a CIB.
 type Version struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -437,7 +536,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	mi := &file_cib_v1_cib_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +548,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[4]
+	mi := &file_cib_v1_cib_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +561,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{4}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Version) GetAdminEpoch() uint64 {
@@ -500,7 +599,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	mi := &file_cib_v1_cib_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +611,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[5]
+	mi := &file_cib_v1_cib_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +624,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{5}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Result) GetOutput() []byte {
@@ -565,7 +664,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_cib_v1_cib_proto_msgTypes[6]
+	mi := &file_cib_v1_cib_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +676,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[6]
+	mi := &file_cib_v1_cib_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +689,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{6}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Refusal) GetCode() int32 {
@@ -643,7 +742,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[7]
+	mi := &file_cib_v1_cib_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +754,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[7]
+	mi := &file_cib_v1_cib_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +767,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{7}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WatchRequest) GetUser() string {
@@ -712,7 +811,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[8]
+	mi := &file_cib_v1_cib_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +823,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[8]
+	mi := &file_cib_v1_cib_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,7 +836,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{8}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WatchResponse) GetVersion() *Version {
@@ -815,7 +914,7 @@ type SetAttrRequest struct {
 
 func (x *SetAttrRequest) Reset() {
 	*x = SetAttrRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[9]
+	mi := &file_cib_v1_cib_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +926,7 @@ func (x *SetAttrRequest) String() string {
 func (*SetAttrRequest) ProtoMessage() {}
 
 func (x *SetAttrRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[9]
+	mi := &file_cib_v1_cib_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +939,7 @@ func (x *SetAttrRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrRequest.ProtoReflect.Descriptor instead.
 func (*SetAttrRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{9}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetAttrRequest) GetNode() string {
@@ -966,7 +1065,7 @@ type SetAttrResponse struct {
 
 func (x *SetAttrResponse) Reset() {
 	*x = SetAttrResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[10]
+	mi := &file_cib_v1_cib_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1077,7 @@ func (x *SetAttrResponse) String() string {
 func (*SetAttrResponse) ProtoMessage() {}
 
 func (x *SetAttrResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[10]
+	mi := &file_cib_v1_cib_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1090,7 @@ func (x *SetAttrResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrResponse.ProtoReflect.Descriptor instead.
 func (*SetAttrResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{10}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetAttrResponse) GetRefusal() *Refusal {
@@ -1011,7 +1110,7 @@ type SetAttrsRequest struct {
 
 func (x *SetAttrsRequest) Reset() {
 	*x = SetAttrsRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[11]
+	mi := &file_cib_v1_cib_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1122,7 @@ func (x *SetAttrsRequest) String() string {
 func (*SetAttrsRequest) ProtoMessage() {}
 
 func (x *SetAttrsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[11]
+	mi := &file_cib_v1_cib_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1135,7 @@ func (x *SetAttrsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrsRequest.ProtoReflect.Descriptor instead.
 func (*SetAttrsRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{11}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetAttrsRequest) GetUpdates() []*SetAttrRequest {
@@ -1057,7 +1156,7 @@ type SetAttrsResponse struct {
 
 func (x *SetAttrsResponse) Reset() {
 	*x = SetAttrsResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[12]
+	mi := &file_cib_v1_cib_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1069,7 +1168,7 @@ func (x *SetAttrsResponse) String() string {
 func (*SetAttrsResponse) ProtoMessage() {}
 
 func (x *SetAttrsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[12]
+	mi := &file_cib_v1_cib_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1082,7 +1181,7 @@ func (x *SetAttrsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAttrsResponse.ProtoReflect.Descriptor instead.
 func (*SetAttrsResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{12}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetAttrsResponse) GetAnswers() []*SetAttrResponse {
@@ -1105,7 +1204,7 @@ type AttrsRequest struct {
 
 func (x *AttrsRequest) Reset() {
 	*x = AttrsRequest{}
-	mi := &file_cib_v1_cib_proto_msgTypes[13]
+	mi := &file_cib_v1_cib_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1216,7 @@ func (x *AttrsRequest) String() string {
 func (*AttrsRequest) ProtoMessage() {}
 
 func (x *AttrsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[13]
+	mi := &file_cib_v1_cib_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1229,7 @@ func (x *AttrsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttrsRequest.ProtoReflect.Descriptor instead.
 func (*AttrsRequest) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{13}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AttrsRequest) GetName() string {
@@ -1164,7 +1263,7 @@ type AttrsResponse struct {
 
 func (x *AttrsResponse) Reset() {
 	*x = AttrsResponse{}
-	mi := &file_cib_v1_cib_proto_msgTypes[14]
+	mi := &file_cib_v1_cib_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1275,7 @@ func (x *AttrsResponse) String() string {
 func (*AttrsResponse) ProtoMessage() {}
 
 func (x *AttrsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[14]
+	mi := &file_cib_v1_cib_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1288,7 @@ func (x *AttrsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttrsResponse.ProtoReflect.Descriptor instead.
 func (*AttrsResponse) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{14}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AttrsResponse) GetAttrs() []*Attr {
@@ -1211,7 +1310,7 @@ type Attr struct {
 
 func (x *Attr) Reset() {
 	*x = Attr{}
-	mi := &file_cib_v1_cib_proto_msgTypes[15]
+	mi := &file_cib_v1_cib_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1322,7 @@ func (x *Attr) String() string {
 func (*Attr) ProtoMessage() {}
 
 func (x *Attr) ProtoReflect() protoreflect.Message {
-	mi := &file_cib_v1_cib_proto_msgTypes[15]
+	mi := &file_cib_v1_cib_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1335,7 @@ func (x *Attr) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attr.ProtoReflect.Descriptor instead.
 func (*Attr) Descriptor() ([]byte, []int) {
-	return file_cib_v1_cib_proto_rawDescGZIP(), []int{15}
+	return file_cib_v1_cib_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Attr) GetNode() string {
@@ -1291,6 +1390,11 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x0eQueriesRequest\x12'\n" +
 	"\x05query\x18\x01 \x01(\v2\x11.cib.v1.DoRequestR\x05query\"=\n" +
 	"\x0fQueriesResponse\x12*\n" +
+	"\x06answer\x18\x01 \x01(\v2\x12.cib.v1.DoResponseR\x06answer\"m\n" +
+	"\rWritesRequest\x12'\n" +
+	"\x05write\x18\x01 \x01(\v2\x11.cib.v1.DoRequestR\x05write\x123\n" +
+	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"<\n" +
+	"\x0eWritesResponse\x12*\n" +
 	"\x06answer\x18\x01 \x01(\v2\x12.cib.v1.DoResponseR\x06answer\"a\n" +
 	"\aVersion\x12\x1f\n" +
 	"\vadmin_epoch\x18\x01 \x01(\x04R\n" +
@@ -1360,10 +1464,11 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rOUTCOME_LATER\x10\x01\x12\x10\n" +
 	"\fOUTCOME_OPEN\x10\x02\x12\x10\n" +
-	"\fOUTCOME_MADE\x10\x032\xdd\x02\n" +
+	"\fOUTCOME_MADE\x10\x032\x9a\x03\n" +
 	"\x05Store\x12+\n" +
 	"\x02Do\x12\x11.cib.v1.DoRequest\x1a\x12.cib.v1.DoResponse\x12>\n" +
-	"\aQueries\x12\x16.cib.v1.QueriesRequest\x1a\x17.cib.v1.QueriesResponse(\x010\x01\x126\n" +
+	"\aQueries\x12\x16.cib.v1.QueriesRequest\x1a\x17.cib.v1.QueriesResponse(\x010\x01\x12;\n" +
+	"\x06Writes\x12\x15.cib.v1.WritesRequest\x1a\x16.cib.v1.WritesResponse(\x010\x01\x126\n" +
 	"\x05Watch\x12\x14.cib.v1.WatchRequest\x1a\x15.cib.v1.WatchResponse0\x01\x12:\n" +
 	"\aSetAttr\x12\x16.cib.v1.SetAttrRequest\x1a\x17.cib.v1.SetAttrResponse\x12=\n" +
 	"\bSetAttrs\x12\x17.cib.v1.SetAttrsRequest\x1a\x18.cib.v1.SetAttrsResponse\x124\n" +
@@ -1382,58 +1487,65 @@ func file_cib_v1_cib_proto_rawDescGZIP() []byte {
 }
 
 var file_cib_v1_cib_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cib_v1_cib_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_cib_v1_cib_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_cib_v1_cib_proto_goTypes = []any{
 	(Outcome)(0),                // 0: cib.v1.Outcome
 	(*DoRequest)(nil),           // 1: cib.v1.DoRequest
 	(*DoResponse)(nil),          // 2: cib.v1.DoResponse
 	(*QueriesRequest)(nil),      // 3: cib.v1.QueriesRequest
 	(*QueriesResponse)(nil),     // 4: cib.v1.QueriesResponse
-	(*Version)(nil),             // 5: cib.v1.Version
-	(*Result)(nil),              // 6: cib.v1.Result
-	(*Refusal)(nil),             // 7: cib.v1.Refusal
-	(*WatchRequest)(nil),        // 8: cib.v1.WatchRequest
-	(*WatchResponse)(nil),       // 9: cib.v1.WatchResponse
-	(*SetAttrRequest)(nil),      // 10: cib.v1.SetAttrRequest
-	(*SetAttrResponse)(nil),     // 11: cib.v1.SetAttrResponse
-	(*SetAttrsRequest)(nil),     // 12: cib.v1.SetAttrsRequest
-	(*SetAttrsResponse)(nil),    // 13: cib.v1.SetAttrsResponse
-	(*AttrsRequest)(nil),        // 14: cib.v1.AttrsRequest
-	(*AttrsResponse)(nil),       // 15: cib.v1.AttrsResponse
-	(*Attr)(nil),                // 16: cib.v1.Attr
-	(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
+	(*WritesRequest)(nil),       // 5: cib.v1.WritesRequest
+	(*WritesResponse)(nil),      // 6: cib.v1.WritesResponse
+	(*Version)(nil),             // 7: cib.v1.Version
+	(*Result)(nil),              // 8: cib.v1.Result
+	(*Refusal)(nil),             // 9: cib.v1.Refusal
+	(*WatchRequest)(nil),        // 10: cib.v1.WatchRequest
+	(*WatchResponse)(nil),       // 11: cib.v1.WatchResponse
+	(*SetAttrRequest)(nil),      // 12: cib.v1.SetAttrRequest
+	(*SetAttrResponse)(nil),     // 13: cib.v1.SetAttrResponse
+	(*SetAttrsRequest)(nil),     // 14: cib.v1.SetAttrsRequest
+	(*SetAttrsResponse)(nil),    // 15: cib.v1.SetAttrsResponse
+	(*AttrsRequest)(nil),        // 16: cib.v1.AttrsRequest
+	(*AttrsResponse)(nil),       // 17: cib.v1.AttrsResponse
+	(*Attr)(nil),                // 18: cib.v1.Attr
+	(*durationpb.Duration)(nil), // 19: google.protobuf.Duration
 }
 var file_cib_v1_cib_proto_depIdxs = []int32{
-	6,  // 0: cib.v1.DoResponse.result:type_name -> cib.v1.Result
-	7,  // 1: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
+	8,  // 0: cib.v1.DoResponse.result:type_name -> cib.v1.Result
+	9,  // 1: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
 	1,  // 2: cib.v1.QueriesRequest.query:type_name -> cib.v1.DoRequest
 	2,  // 3: cib.v1.QueriesResponse.answer:type_name -> cib.v1.DoResponse
-	5,  // 4: cib.v1.Result.version:type_name -> cib.v1.Version
-	0,  // 5: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
-	5,  // 6: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
-	5,  // 7: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
-	17, // 8: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
-	7,  // 9: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
-	10, // 10: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
-	11, // 11: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
-	16, // 12: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
-	1,  // 13: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
-	3,  // 14: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
-	8,  // 15: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
-	10, // 16: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
-	12, // 17: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
-	14, // 18: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
-	2,  // 19: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
-	4,  // 20: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
-	9,  // 21: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
-	11, // 22: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
-	13, // 23: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
-	15, // 24: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
-	19, // [19:25] is the sub-list for method output_type
-	13, // [13:19] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	1,  // 4: cib.v1.WritesRequest.write:type_name -> cib.v1.DoRequest
+	19, // 5: cib.v1.WritesRequest.timeout:type_name -> google.protobuf.Duration
+	2,  // 6: cib.v1.WritesResponse.answer:type_name -> cib.v1.DoResponse
+	7,  // 7: cib.v1.Result.version:type_name -> cib.v1.Version
+	0,  // 8: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
+	7,  // 9: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
+	7,  // 10: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
+	19, // 11: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
+	9,  // 12: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
+	12, // 13: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
+	13, // 14: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
+	18, // 15: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
+	1,  // 16: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
+	3,  // 17: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
+	5,  // 18: cib.v1.Store.Writes:input_type -> cib.v1.WritesRequest
+	10, // 19: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
+	12, // 20: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
+	14, // 21: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
+	16, // 22: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
+	2,  // 23: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
+	4,  // 24: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
+	6,  // 25: cib.v1.Store.Writes:output_type -> cib.v1.WritesResponse
+	11, // 26: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
+	13, // 27: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
+	15, // 28: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
+	17, // 29: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
+	23, // [23:30] is the sub-list for method output_type
+	16, // [16:23] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_cib_v1_cib_proto_init() }
@@ -1451,7 +1563,7 @@ func file_cib_v1_cib_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cib_v1_cib_proto_rawDesc), len(file_cib_v1_cib_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Store_Do_FullMethodName       = "/cib.v1.Store/Do"
 	Store_Queries_FullMethodName  = "/cib.v1.Store/Queries"
+	Store_Writes_FullMethodName   = "/cib.v1.Store/Writes"
 	Store_Watch_FullMethodName    = "/cib.v1.Store/Watch"
 	Store_SetAttr_FullMethodName  = "/cib.v1.Store/SetAttr"
 	Store_SetAttrs_FullMethodName = "/cib.v1.Store/SetAttrs"
@@ -46,6 +47,9 @@ type StoreClient interface {
 	// Queries executes cib_query requests one after another, as Do would, at half the cost
 	// of a separate call for each. Any other operation ends the stream.
 	Queries(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[QueriesRequest, QueriesResponse], error)
+	// Writes executes requests one after another, as Do would, without the cost of a
+	// separate call for each. An error ends the stream. Errors: CLOSED.
+	Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error)
 	// Watch sends a snapshot and then each change in order. A slow reader is disconnected
 	// with CUT_OFF and must start a new watch. A user who is subject to ACLs receives only
 	// what the ACLs allow, possibly with several changes combined, or DENIED if they allow
@@ -93,9 +97,22 @@ func (c *storeClient) Queries(ctx context.Context, opts ...grpc.CallOption) (grp
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Store_QueriesClient = grpc.BidiStreamingClient[QueriesRequest, QueriesResponse]
 
+func (c *storeClient) Writes(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WritesRequest, WritesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[1], Store_Writes_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[WritesRequest, WritesResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Store_WritesClient = grpc.BidiStreamingClient[WritesRequest, WritesResponse]
+
 func (c *storeClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[1], Store_Watch_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Store_ServiceDesc.Streams[2], Store_Watch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -155,6 +172,9 @@ type StoreServer interface {
 	// Queries executes cib_query requests one after another, as Do would, at half the cost
 	// of a separate call for each. Any other operation ends the stream.
 	Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error
+	// Writes executes requests one after another, as Do would, without the cost of a
+	// separate call for each. An error ends the stream. Errors: CLOSED.
+	Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error
 	// Watch sends a snapshot and then each change in order. A slow reader is disconnected
 	// with CUT_OFF and must start a new watch. A user who is subject to ACLs receives only
 	// what the ACLs allow, possibly with several changes combined, or DENIED if they allow
@@ -184,6 +204,9 @@ func (UnimplementedStoreServer) Do(context.Context, *DoRequest) (*DoResponse, er
 }
 func (UnimplementedStoreServer) Queries(grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]) error {
 	return status.Error(codes.Unimplemented, "method Queries not implemented")
+}
+func (UnimplementedStoreServer) Writes(grpc.BidiStreamingServer[WritesRequest, WritesResponse]) error {
+	return status.Error(codes.Unimplemented, "method Writes not implemented")
 }
 func (UnimplementedStoreServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -242,6 +265,13 @@ func _Store_Queries_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Store_QueriesServer = grpc.BidiStreamingServer[QueriesRequest, QueriesResponse]
+
+func _Store_Writes_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(StoreServer).Writes(&grpc.GenericServerStream[WritesRequest, WritesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Store_WritesServer = grpc.BidiStreamingServer[WritesRequest, WritesResponse]
 
 func _Store_Watch_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(WatchRequest)
@@ -336,6 +366,12 @@ var Store_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Queries",
 			Handler:       _Store_Queries_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "Writes",
+			Handler:       _Store_Writes_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},

@@ -17,10 +17,10 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-func TestStreamedQueriesMatchSingleCalls(t *testing.T) {
+func TestStreamedRequestsMatchSingleCalls(t *testing.T) {
 	c, stop := serve(t)
 	query := cib.Request{Op: cib.OpQuery, Section: "nodes"}
-	for i := range 2 * queriesBeforeStream {
+	for i := range 2 * callsBeforeStream {
 		node := fmt.Appendf(nil, `<node id="%d" uname="n%[1]d"/>`, i)
 		if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpCreate, Section: "nodes", Data: node}); err != nil {
 			t.Fatal(err)
@@ -33,8 +33,8 @@ func TestStreamedQueriesMatchSingleCalls(t *testing.T) {
 	if refused, ok := errors.AsType[*cib.Error](err); !ok || refused.Code != cib.CodeNoSuch {
 		t.Errorf("query without matches: got %v, want CodeNoSuch", err)
 	}
-	if c.reads.stream == nil {
-		t.Error("no stream is in use")
+	if c.reads.end == nil || c.writes.end == nil {
+		t.Error("the queries or the writes use no stream")
 	}
 	stop()
 	if _, err := c.Do(t.Context(), query); !errors.Is(err, ipc.ErrUnavailable) {
