@@ -224,6 +224,11 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.auth.established && isConfigured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
+	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
+		// The joining members may lack an acknowledged write. No term is established at this point if one of
+		// them has just booted, because a node enters the ring before its replica joins the group.
+		return true
+	}
 	// When a majority shrinks, the remaining members still have all its writes. An example
 	// is the survivor in a two-node cluster.
 	return isConfigured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// newOlderPair returns two nodes of an older release. An isolated node loses the vote of their quorum device.
+func newOlderPair(t *testing.T) (w *simCluster, first, second *node) {
+	w = newRunningCluster(t, 2, withoutTerms)
+	w.quiet = true
+	w.tieBreaker = func(part int) bool { return part == 0 }
+	return w, w.nodes[0], w.nodes[1]
+}
+
+// bootOlderNode starts a node with an older release. Like every node, it enters the ring before its replica starts.
+func (w *simCluster) bootOlderNode(n *node) {
+	w.part[n.id] = 0
+	w.boot(n)
+	w.drain()
+	w.releases = withoutTerms
+	w.start(n)
+	w.drain()
+}
+
+func (w *simCluster) upgradeWithQuorum(n *node) {
+	w.upgrade(n)
+	w.request(n, cib.Request{Op: cib.OpModify, Data: []byte(`<cib have-quorum="1"/>`)})
+	w.drain()
+}
+
+// The older node has the higher version, because it was written to without quorum.
+func TestWritesOfAnUpgradedSurvivorOutrankAnOlderNodeThatBoots(t *testing.T) {
+	w, survivor, absent := newOlderPair(t)
+	w.isolate(absent)
+	w.drain()
+	w.commit(absent, 3)
+	w.crash(absent)
+	w.upgradeWithQuorum(survivor)
+	w.commit(survivor, 1)
+	if !w.safe[survivor.asked[survivor.next]] {
+		t.Fatal("the write was not acknowledged with quorum")
+	}
+	w.bootOlderNode(absent)
+	w.wantNothingLost()
+}
+
+// The upgraded node has missed writes and has made none of its own, so its quorum must not decide.
+func TestOutdatedUpgradedNodeYieldsToAnOlderNodeThatBoots(t *testing.T) {
+	w, outdated, newer := newOlderPair(t)
+	w.crash(outdated)
+	w.drain()
+	w.commit(newer, 3)
+	w.isolate(newer)
+	w.crash(newer)
+	w.upgradeWithQuorum(outdated)
+	w.bootOlderNode(newer)
+	w.wantNothingLost()
+}
