@@ -18,7 +18,7 @@ var (
 	// ErrFencing means that fencing failed, so the node must be assumed to be running.
 	ErrFencing = errors.New("crmd: fencing failed")
 	// ErrNotDrained means that the node's resources could not be stopped in time, and the node leaves anyway.
-	ErrNotDrained = errors.New("crmd: node not drained in time")
+	ErrNotDrained = errors.New("crmd: the node's resources were not stopped in time")
 	// ErrDenied means that the ACLs do not allow the call.
 	ErrDenied = errors.New("crmd: permission denied")
 	// ErrBusy means that too many calls are pending.

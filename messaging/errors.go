@@ -11,7 +11,7 @@ var (
 	ErrClosed = errors.New("messaging: closed")
 	// ErrCutOff means that the reader was too slow and its queue overflowed. The reader
 	// must join again and resynchronize its state.
-	ErrCutOff = errors.New("messaging: cut off as a slow reader")
+	ErrCutOff = errors.New("messaging: the client was disconnected because it reads too slowly")
 	// ErrTooBig means that a message is larger than MaxMessage.
 	ErrTooBig = errors.New("messaging: message too big")
 	// ErrRefused means that a node rejected a reload, so no node changed its

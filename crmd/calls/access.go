@@ -66,7 +66,7 @@ func (r Rights) ToFail() error {
 	if !r.restricted {
 		return nil
 	}
-	return fmt.Errorf("%w to report a failure of a resource: that is for root and user %s only", crmd.ErrDenied, acl.Daemons)
+	return fmt.Errorf("%w to report a resource failure: only root and user %s may do that", crmd.ErrDenied, acl.Daemons)
 }
 
 // ToCleanup returns an error unless the user may clear a resource's history and failures.
@@ -141,7 +141,7 @@ func (r Rights) checkWrite(what string, entries []*etree.Element) error {
 		return nil
 	}
 	if r.root == nil {
-		return fmt.Errorf("%w: the CIB is not known yet", crmd.ErrNoDC)
+		return fmt.Errorf("%w: cannot check permissions, because the controller has not read the CIB yet", crmd.ErrNoDC)
 	}
 	if len(entries) == 0 {
 		entries = []*etree.Element{r.root}

@@ -114,7 +114,7 @@ func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 	began := c.now
 	n.shutDown()
 	c.runFor(65 * time.Second)
-	if got := c.countLogged("the shutdown is still waiting"); got < 5 || got > 7 {
+	if got := c.countLogged("shutdown has not finished yet"); got < 5 || got > 7 {
 		c.fatalf("the shutdown logged what it waits for %d times in a minute", got)
 	}
 	if c.countLogged("r0: its stop failed") == 0 {

@@ -70,7 +70,7 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 		devices = append(devices, document.ID(r))
 	}
 	for _, id := range devices {
-		s.Log(step.Info, "a node shut down with only fence devices active; recording the device as stopped",
+		s.Log(step.Info, "recording a fence device as stopped because its node has shut down and ran no other resources",
 			"node", n.Name, "device", id)
 		s.writer.deleteStatus(n.UUID(), view.HistoryPath(n.UUID(), id), nil)
 	}

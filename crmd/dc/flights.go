@@ -128,7 +128,8 @@ func (t *transitions) confirmLater(a *graph.Action) func(error) {
 // actions are skipped, the resource does not count as failed, and the next attempt is
 // subject to backoff.
 func (t *transitions) abandonAction(a *graph.Action, why string) {
-	t.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
+	t.Log(step.Warn, "an action did not run; aborting the transition and retrying later",
+		"key", a.OperationKey, "node", a.OnNode, "why", why)
 	t.abortWithBackoff(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")
 	t.confirm(a.ID, true, false, true)
 }

@@ -47,7 +47,7 @@ func (j *joins) offerNewcomers() {
 		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
 	}
 	id := j.round.Offer(to)
-	j.Log(step.Info, "join offered", "join_id", id, "members", len(to))
+	j.Log(step.Info, "sent a join offer to members", "join_id", id, "members", len(to))
 	j.Send(&wire.Message{Offer: &wire.Offer{JoinID: id, To: to, Settled: j.transitions.hasComputed()}})
 	j.TellFencings()
 	j.onOffer()
@@ -110,7 +110,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	if why != "" {
 		ack.OK, ack.Why = false, why
 		j.round.Refuse(from)
-		j.Log(step.Error, "join refused", "node", n.Name, "why", why)
+		j.Log(step.Error, "refused a node's request to join", "node", n.Name, "why", why)
 		j.states.syncNodeStates()
 	} else {
 		j.round.Finalize(from)

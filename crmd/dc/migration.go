@@ -208,7 +208,8 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	case remote != "" && history.IsPending(history.Last(s.HistoryOf(node.UUID(), remote))):
 		return false // the node is not connected yet, and would write the history back
 	}
-	s.Log(step.Warn, "the source of a migration has lost its history; probing the target", "resource", m.resource, "target", m.target)
+	s.Log(step.Warn, "probing the target of a live migration because the resource history of the source node was lost",
+		"resource", m.resource, "target", m.target)
 	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)
 	// The target must forget the history too, or its next join would write the history
 	// back.

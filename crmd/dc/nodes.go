@@ -39,8 +39,9 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
 		if j.Runs(document.ID(former)) {
 			// Fence devices know a machine by its name, which now belongs to the new node.
-			j.Log(step.Error, "a node has joined with a new ID, and its former ID had active resources; "+
-				"assuming that they run on this machine or not at all", "node", n.Name, "was", document.ID(former))
+			j.Log(step.Error, "a node has joined with a new ID while resources were active under its old ID; "+
+				"assuming that those resources either run on this node or are stopped",
+				"node", n.Name, "was", document.ID(former))
 		}
 		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("/cib/status/node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
 	}
@@ -69,7 +70,8 @@ func (j *joins) restoreMembers() {
 			continue
 		}
 		if document.ChildWith(nodes, "node", "id", n.UUID()) == nil {
-			j.Log(step.Warn, "restoring a member that is missing from the nodes section", "node", n.Name)
+			j.Log(step.Warn, "adding a cluster member back to the nodes section of the CIB because its entry is missing",
+				"node", n.Name)
 			j.listNode(n, nil)
 		}
 		j.syncMemberAttrs(m, n)

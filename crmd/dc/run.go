@@ -69,7 +69,8 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("the shutdown of the DC is not in the new plan")
 	}
 	if len(plan.Held) > 0 {
-		t.Log(step.Info, "holding back resources until their running actions have ended", "resources", plan.Held)
+		t.Log(step.Info, "postponing new actions for some resources until their running actions have finished",
+			"resources", plan.Held)
 	}
 	var running []transition.Running
 	for _, m := range plan.Running {
@@ -155,7 +156,7 @@ func (t *transitions) onEngineLost(err error) {
 	if r == nil {
 		return
 	}
-	t.Log(step.Error, "transition engine lost", "error", err.Error(), "in_flight", len(r.flights))
+	t.Log(step.Error, "lost the connection to the transition engine", "error", err.Error(), "in_flight", len(r.flights))
 	r.lost = true
 	wait := max(runRetry, min(t.backoff.next("transition engine", t.Now.Mono), computeRetry))
 	if errors.Is(err, transition.ErrInvalid) {

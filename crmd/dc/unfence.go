@@ -100,7 +100,7 @@ func (f *fencer) requireUnfencing(target string) {
 	}
 	id := cmp.Or(attrs.NodeID(f.Root, target), target)
 	if len(attrs.Find(f.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: id, Name: "#node-unfenced"})) > 0 {
-		f.Log(step.Warn, "an incomplete fencing may have cut a node off; it will be unfenced again", "target", target)
+		f.Log(step.Warn, "unfencing a node again because an incomplete fencing may have revoked its access", "target", target)
 		f.writer.setAttr(cib.AttrUpdate{Node: cmp.Or(attrs.NodeName(f.Root, id), target), Name: "#node-unfenced", Value: "0"}, nil)
 	}
 }

@@ -50,9 +50,9 @@ func (w *writer) emitWrite(req cib.Request) step.Token {
 // retryLater logs a write that has failed, and sets the timer for [nodeStates.retryWrites].
 func (w *writer) retryLater(what string, err error) {
 	if view.NoSuch(err) {
-		w.Log(step.Info, "a write had no effect because dc-uuid has changed", "what", what)
+		w.Log(step.Info, "a CIB write was not applied because this node is no longer recorded as the DC (dc-uuid)", "what", what)
 	} else {
-		w.Log(step.Error, "cib write refused", "what", what, "error", err.Error())
+		w.Log(step.Error, "the CIB refused a write; retrying later", "what", what, "error", err.Error())
 	}
 	w.Emit(step.SetTimer{Name: timerRewrite, At: w.Now.Mono + max(rewriteAfter, w.backoff.next("write "+what, w.Now.Mono))})
 }
@@ -89,7 +89,7 @@ func (w *writer) requireVersion(v cib.Version) {
 // expireVersionWait stops waiting for the required version after versionTimeout.
 func (w *writer) expireVersionWait() {
 	if w.isCIBBehind() && w.Now.Mono >= w.requiredSince+versionTimeout {
-		w.Log(step.Warn, "the CIB has not reached the version of a write; assuming that it was replaced",
+		w.Log(step.Warn, "timed out waiting for the CIB to show a completed write; assuming that the CIB was replaced",
 			"version", w.Version.String(), "awaited", w.required.String())
 		w.required = cib.Version{}
 		w.runCallbacks(true)
@@ -145,7 +145,7 @@ func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 			err = nil // The node or the attribute to delete does not exist.
 		}
 		if err != nil {
-			w.Log(step.Error, "attribute not set", "node", up.Node, "name", up.Name, "error", err.Error())
+			w.Log(step.Error, "cannot set a node attribute", "node", up.Node, "name", up.Name, "error", err.Error())
 		}
 		if then != nil {
 			then(v, err)

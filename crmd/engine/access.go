@@ -36,7 +36,7 @@ func (c *userController) checkAccess(ctx context.Context, decide func(calls.Righ
 		return err
 	}
 	if denied != nil {
-		c.cfg.Log.Warn("refused by access control lists", "user", c.user.Name, "why", denied.Error())
+		c.cfg.Log.Warn("the access control lists denied a request", "user", c.user.Name, "why", denied.Error())
 	}
 	return denied
 }

@@ -63,7 +63,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 			if ctx.Err() != nil || e.leaving.Load() {
 				return
 			}
-			e.cfg.Log.Warn("group lost", "error", err.Error())
+			e.cfg.Log.Warn("lost the connection to the controllers' process group", "error", err.Error())
 			e.group.set(nil)
 			e.post(step.GroupLost{})
 			return

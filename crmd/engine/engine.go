@@ -413,7 +413,8 @@ func (e *Engine) awaitWrites() {
 	case <-e.flushed:
 	case <-e.ctx.Done():
 	case <-limit.C():
-		e.cfg.Log.Error("leaving although the cib has not accepted all results of this node", "waited", stopTimeout)
+		e.cfg.Log.Error("timed out writing this node's operation results to the CIB; leaving the cluster anyway",
+			"waited", stopTimeout)
 	}
 }
 

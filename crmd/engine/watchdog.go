@@ -26,14 +26,16 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
 	if left <= 0 {
-		e.cfg.Log.Warn("the decision to feed the watchdog is out of date; the watchdog is not fed", "late_by", -left)
+		e.cfg.Log.Warn("not feeding the watchdog because the controller's decision to feed it was delayed for too long",
+			"late_by", -left)
 		return
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
 		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
-			e.cfg.Log.Error("resources may be active without quorum; the watchdog is not fed", "resets_within", x.Timeout)
+			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
+				"resets_within", x.Timeout)
 			return
 		}
 	}

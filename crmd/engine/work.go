@@ -223,7 +223,7 @@ func (e *Engine) forwardResults(ctx context.Context, run transition.Run, q *queu
 			err = run.Abort(ctx, x.Abort)
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, transition.ErrClosed) {
-			e.cfg.Log.Warn("the transition engine refused a result or an abort", "error", err.Error())
+			e.cfg.Log.Warn("cannot send an action result or an abort request to the transition engine", "error", err.Error())
 		}
 	}
 }

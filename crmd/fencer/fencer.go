@@ -108,7 +108,8 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 	}
 	if action == "on" && info.OnTarget && f.Node != "" && !strings.EqualFold(f.Node, target) {
 		return nil, &fencing.Failure{
-			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: only %s itself can run %s to be unfenced", d.ID, target, d.Agent),
+			Cause: fencing.OnTargetOnly, Err: fmt.Errorf("device %s: unfencing of %s must run on that node itself, "+
+				"because agent %s requires it", d.ID, target, d.Agent),
 		}
 	}
 	if f.Clock.Now() >= deadline {

@@ -44,9 +44,11 @@ func (f *Fencer) checkPoweredOn(ctx context.Context, j *job) error {
 	case succeeded(res):
 		return nil
 	case action == "status" && fence.Answers(res) && j.device.Unfences:
-		return fmt.Errorf("device %s says that %s is cut off: unfence it with stonith_admin --unfence", j.device.ID, target)
+		return fmt.Errorf("device %s reports that %s is cut off (still fenced): unfence it with stonith_admin --unfence",
+			j.device.ID, target)
 	case action == "status" && fence.Answers(res):
-		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
+		return fmt.Errorf("device %s reports that the running node %s is off: "+
+			"check that the device is configured for the right machine", j.device.ID, target)
 	default:
 		return resultError(res, "device %s: %s: %s", j.device.ID, action, describeResult(res))
 	}

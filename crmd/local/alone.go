@@ -88,7 +88,7 @@ func (l *Node) shutDownAlone() {
 		return
 	}
 	l.alone = true
-	l.Log(step.Warn, "no DC can drain this node; stopping its resources without a DC")
+	l.Log(step.Warn, "no DC is available to coordinate the shutdown; this node is stopping its resources on its own")
 	l.stopAll()
 }
 

@@ -82,7 +82,8 @@ func (l *Node) drainTick() {
 	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (for %v, at most %v)", l.shutdownBlocker(), since.Round(time.Second), limit)})
 	if l.Now.Mono-l.drainTold >= shutdownLogInterval {
 		l.drainTold = l.Now.Mono
-		l.Log(step.Warn, "the shutdown is still waiting", "for", l.shutdownBlocker(), "since", since, "at_most", limit)
+		l.Log(step.Warn, "this node's shutdown has not finished yet",
+			"for", l.shutdownBlocker(), "since", since, "at_most", limit)
 	}
 	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + shutdownCheckInterval})
 }

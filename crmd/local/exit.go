@@ -26,7 +26,7 @@ func (l *Node) exitAfterFencing() {
 		l.halt()
 		return
 	}
-	l.leave("this node was fenced, and everything here is stopped")
+	l.leave("this node was fenced, and all its resources are stopped")
 }
 
 // resetAfterFencing resets this machine if it is still running after being fenced and cannot stop
@@ -55,7 +55,8 @@ func (l *Node) halt() {
 // the group, so that the other nodes consider it lost and do not assume that its resources have
 // stopped.
 func (l *Node) abandonShutdown(why string) {
-	l.Log(step.Error, "giving up the shutdown; resources may still be active", "why", why, "waited_for", l.shutdownBlocker())
+	l.Log(step.Error, "exiting without completing the shutdown; resources may still be active",
+		"why", why, "waited_for", l.shutdownBlocker())
 	l.leaving = true
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t, Err: fmt.Errorf("%w: waiting for %s", crmd.ErrNotDrained, l.shutdownBlocker())})

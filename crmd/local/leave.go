@@ -100,8 +100,8 @@ func (l *Node) continueDeparture() {
 	}
 	needsSBD = needsSBD && !l.hasOutlastedQuorum()
 	if needsWatchdog || needsSBD {
-		l.Log(step.Error, "this node is leaving while resources may be active, and no quorum has confirmed that it knows; "+
-			"the watchdog stays armed and will reset the machine")
+		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
+			"no quorate partition has acknowledged that this node is leaving")
 	}
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil

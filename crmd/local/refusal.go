@@ -25,7 +25,7 @@ const (
 	timerRefused = "refused " // followed by the name of the machine
 )
 
-var errNotSent = errors.New("the operation was not sent")
+var errNotSent = errors.New("the operation was not sent to the executor")
 
 // onSubmitError handles an error from submitting an operation to the executor. The argument
 // finished is true if the operation's result has arrived despite the error.

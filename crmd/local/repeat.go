@@ -42,7 +42,7 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	}
 	delete(l.repeated, op.UserData)
 	r.times++
-	l.Log(step.Warn, "the outcome of an operation is unknown: running it again", "why", res.ExitReason,
+	l.Log(step.Warn, "running an operation again because its result is unknown", "why", res.ExitReason,
 		"resource", op.Resource, "action", op.Action, "key", r.key)
 	op.UserData = r.key
 	// The new pending record tells the DC that the timeout begins again, so record-pending does not apply.

@@ -192,9 +192,9 @@ func (l *Node) SentInVain(id string) error {
 		switch {
 		case p.run.ID != id:
 		case l.mayLackWrites():
-			return fmt.Errorf("%s cannot rely on %s to watch the SBD disks, because %s", l.name, p.run.Target, whyOutdated)
+			return fmt.Errorf("%s cannot verify that %s watches the SBD disks, because %s", l.name, p.run.Target, whyOutdated)
 		case !l.hasCurrentRecords(&p.run):
-			return fmt.Errorf("the CIB of %s is too old to show that %s watches the SBD disks", l.name, p.run.Target)
+			return fmt.Errorf("the CIB on %s is too old to verify that %s watches the SBD disks", l.name, p.run.Target)
 		default:
 			return l.checkSBDWatcher(p.device, p.run.Target)
 		}

@@ -33,7 +33,8 @@ func (l *Node) planStops() {
 	}
 	g, err := selfstop.Plan(l.Root, host, guests, l.Now.Wall)
 	if err != nil {
-		l.Log(step.Error, "stopping resources in the reverse order of their starts", "error", err.Error())
+		l.Log(step.Error, "cannot compute a stop order; stopping resources in the reverse order of their starts instead",
+			"error", err.Error())
 		return
 	}
 	s.waiting = g.Synapses

@@ -155,9 +155,9 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 	switch {
 	case w.isBeingFenced(): // The order has been logged.
 	case unproven:
-		l.logWithheldFeed("no recent proof that a quorum hears this node")
+		l.logWithheldFeed("this node has no recent confirmation that it can reach a quorum of nodes")
 	case l.mustAwaitOffer():
-		l.logWithheldFeed("the DC has not invited this restarted controller to join")
+		l.logWithheldFeed("this controller has restarted and has not received a join offer from the DC")
 	default:
 		w.withheld = ""
 		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono, Lease: l.usableLease()})
@@ -279,7 +279,7 @@ func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	n, why := l.Peers.ByName(f.Target), l.whyNoWatchdogFencing(f)
 	if why == "" && n.ID == l.Cfg.Self {
-		l.Log(step.Error, "this node is being fenced: its watchdog is not fed any more")
+		l.Log(step.Error, "this node is being fenced by watchdog; it has stopped feeding the watchdog and will be reset")
 		l.watchdog.orders = append(l.watchdog.orders, *f)
 	}
 	switch {
@@ -303,7 +303,7 @@ func (l *Node) dropUnneededOrders() {
 	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(f wire.FenceRun) bool {
 		why := l.whyUnneeded(&f)
 		if why != "" {
-			l.Log(step.Warn, "the fencing of this node by its watchdog is withdrawn", "why", why)
+			l.Log(step.Warn, "canceled the watchdog fencing of this node", "why", why)
 		}
 		return why != ""
 	})

@@ -31,7 +31,7 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	if !l.mayHoldResources() {
-		l.Log(step.Error, "leaving the cluster until the daemons are back", "daemons", daemons)
+		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
 		return false
 	}
@@ -111,7 +111,8 @@ func (l *Node) DropOut(daemons string) {
 	if l.watchdog.isBeingFenced() {
 		return
 	}
-	l.Log(step.Error, "cannot manage resources; dropping out of the cluster", "daemons", daemons)
+	l.Log(step.Error, "leaving the cluster abruptly because local daemons have failed and resources cannot be managed",
+		"daemons", daemons)
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	l.leaving = true
 	for _, t := range l.shutdown {

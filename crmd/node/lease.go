@@ -41,7 +41,8 @@ func (f *leaseFile) store(l step.Lease) {
 		err = os.Rename(f.path+".new", f.path)
 	}
 	if err != nil && !f.failing {
-		f.log.Warn("cannot store the watchdog's lease; a restart of the controller may reset this node", "error", err.Error())
+		f.log.Warn("cannot save the watchdog lease; if the controller restarts, the watchdog may reset this node",
+			"error", err.Error())
 	}
 	f.failing = err != nil
 }

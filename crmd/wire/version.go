@@ -156,7 +156,7 @@ func stripNewerFields(message reflect.Value, layouts []layout, version int) erro
 			continue
 		}
 		if l.since > version {
-			return fmt.Errorf("%w: %s needs version %d, but the group uses version %d", ErrLater,
+			return fmt.Errorf("%w: message %s needs protocol version %d, but the controllers use version %d", ErrLater,
 				message.Type().Field(l.index).Name, l.since, version)
 		}
 		own := reflect.New(kind.Type().Elem())

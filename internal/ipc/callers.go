@@ -61,7 +61,8 @@ func (l *callers) admit(uid uint32) bool {
 	}
 	if !l.refused[uid] {
 		l.refused[uid] = true
-		l.log.Warn("connection refused", "why", fmt.Sprintf("user %d has %d connections open", uid, maxPerUser))
+		l.log.Warn("refused a connection because the user has too many open connections",
+			"why", fmt.Sprintf("user %d has %d connections open", uid, maxPerUser))
 	}
 	return false
 }

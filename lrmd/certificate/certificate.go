@@ -103,7 +103,8 @@ func Check(op lrmd.Op) error {
 	}
 	c := Of(op)
 	if c.Resource != op.Resource {
-		return fmt.Errorf("%s refused: no certificate shows that %s is stopped on all other nodes", op.Action, op.Resource)
+		return fmt.Errorf("%s refused: the action carries no certificate to show that %s is stopped on all other nodes",
+			op.Action, op.Resource)
 	}
 	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
 	others, state := 0, "run" // others counts the other nodes on which the resource may be active
@@ -123,7 +124,8 @@ func Check(op lrmd.Op) error {
 	}
 	for node := range strings.FieldsSeq(rivals) {
 		if !named[strings.ToLower(node)] {
-			return fmt.Errorf("%s refused: the certificate for %s does not cover node %s", op.Action, op.Resource, node)
+			return fmt.Errorf("%s refused: the certificate does not show the state of %s on node %s",
+				op.Action, op.Resource, node)
 		}
 	}
 	return nil

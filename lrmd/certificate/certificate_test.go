@@ -17,7 +17,7 @@ func TestStartRequiresValidCertificate(t *testing.T) {
 		good:                         "",
 		"":                           "no certificate",
 		"db" + good[len("web:1"):]:   "no certificate",
-		"web:1 a=stopped:17":         "does not cover node b",
+		"web:1 a=stopped:17":         "does not show the state of web:1 on node b",
 		good + " far=may-run:start":  "may run on far",
 		good + " far=on-my-word":     "may run on far",
 		"web:1 a=may-run a=stopped ": "may run on a",

@@ -162,7 +162,8 @@ func (d *Devices) useFallback(ctx context.Context, agent string, why error) bool
 	if d.Own == nil || ctx.Err() != nil {
 		return false
 	}
-	d.Log.Warn("running the fence agent without the executor and with fewer privileges", "agent", agent, "error", why)
+	d.Log.Warn("the executor is unavailable; running the fence agent directly, with fewer privileges",
+		"agent", agent, "error", why)
 	return true
 }
 

@@ -33,10 +33,10 @@ const retryPause = 200 * time.Millisecond
 // that controls it).
 var (
 	// ErrTaken means that another cluster node now controls the remote node.
-	ErrTaken = errors.New("another node holds the connection")
+	ErrTaken = errors.New("another cluster node now controls the remote node")
 	// ErrForgotten means that no cluster node controls the remote node, usually because
 	// the remote node rebooted.
-	ErrForgotten = errors.New("the remote node has rebooted since it was connected")
+	ErrForgotten = errors.New("the remote node has rebooted since the connection was established")
 	// ErrRefused means that the remote node refused the request for any other reason.
 	ErrRefused = errors.New("refused")
 )

@@ -140,7 +140,10 @@ func (d *Door) Serve(ctx context.Context, lis net.Listener) {
 				conn.Close()
 			})()
 			if err := d.handle(conn); err != nil {
-				d.logLimit.Do(func() { d.cfg.Log.Warn("connection refused", "from", conn.RemoteAddr().String(), "error", err) })
+				d.logLimit.Do(func() {
+					d.cfg.Log.Warn("refused an incoming connection",
+						"from", conn.RemoteAddr().String(), "error", err)
+				})
 			}
 		})
 	}
@@ -239,7 +242,8 @@ func (d *Door) setHoldLocked(h Hold) error {
 	if err := WriteHold(d.cfg.HoldFile, h); err != nil {
 		return err
 	}
-	d.cfg.Log.Info("holder changed", "node", cmp.Or(h.Node, d.hold.Node), "from", d.hold.Host, "to", h.Host)
+	d.cfg.Log.Info("the cluster node that controls this remote node has changed",
+		"node", cmp.Or(h.Node, d.hold.Node), "from", d.hold.Host, "to", h.Host)
 	d.hold = h
 	d.setSessionLocked(nil)
 	return nil

@@ -173,7 +173,8 @@ func (m *machine) drain() {
 		case hold == link.Hold{}:
 			return
 		case now-lastAttached > detachedTimeout || now-began > drainTimeout:
-			m.env.Log.Error("the cluster did not move the resources away; they are still running", "host", hold.Host, "waited", now-began)
+			m.env.Log.Error("shutting down with resources still running because the cluster did not move them away in time",
+				"host", hold.Host, "waited", now-began)
 			return
 		case s != nil:
 			lastAttached = now

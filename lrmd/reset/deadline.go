@@ -86,6 +86,7 @@ func (g *Guard) closeWatchdog() {
 		return
 	}
 	if err := g.Close(g.deadline - g.Clock.Now()); err != nil {
-		g.Log.Warn("the exit of lrmd may postpone the reset by the watchdog", "error", err.Error())
+		g.Log.Warn("cannot shorten the watchdog timeout to the remaining time; the reset may come late after lrmd exits",
+			"error", err.Error())
 	}
 }

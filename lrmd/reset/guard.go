@@ -179,7 +179,7 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 			return nil, fmt.Errorf("watch SBD_DEVICE: %w", err)
 		}
 	}
-	g.Log.Info("sbd disks are watched", "devices", s.Devices, "slot", s.Node)
+	g.Log.Info("monitoring the SBD disks", "devices", s.Devices, "slot", s.Node)
 	wg.Go(func() {
 		for running.Err() == nil {
 			_ = g.step(running, turns, tick) // errors are logged, and the next step retries
@@ -203,7 +203,8 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	case len(v.Devices()) == 0:
 		return d.Settings, nil
 	case g.isSBDRunning():
-		g.Log.Warn("sbd is still running and keeps monitoring the disks", "remedy", "systemctl restart corosync")
+		g.Log.Warn("not monitoring the SBD disks because the sbd daemon is still running and monitors them",
+			"remedy", "systemctl restart corosync")
 		return d.Settings, nil
 	default:
 		host, _ := os.Hostname() // Settings rejects an empty name
@@ -292,7 +293,7 @@ func (g *Guard) release() {
 	defer g.mu.Unlock()
 	g.watcher = nil
 	if g.reliedOn {
-		g.Log.Warn("the node has not left the cluster; the watchdog will reset it unless lrmd restarts",
+		g.Log.Warn("stopping SBD monitoring while this node is still in the cluster; the watchdog will reset the node unless lrmd restarts",
 			"within", g.claims[sbdUser].timeout)
 	} else if g.name != "" {
 		if err := g.feedLocked(sbdUser, 0, g.Clock.Now()); err != nil {

@@ -11,7 +11,8 @@ import (
 
 // ErrRelocated is returned for a node that has its own root directory. Such a node may
 // share the machine with other nodes and must not reset it.
-var ErrRelocated = errors.New("reset: a node with its own root directory may not reset the machine")
+var ErrRelocated = errors.New("reset: refusing to reset the machine, because this node runs in its own root directory and " +
+	"may share the machine with other nodes")
 
 // The kernel files that enable and trigger a SysRq reset.
 const (

@@ -178,7 +178,7 @@ func (w *Watchdog) closeLocked() error {
 	w.timeout = 0
 	if w.kept {
 		if err := fdstore.Remove(storedName); err != nil {
-			return fmt.Errorf("remove the device from systemd's store: %w", err)
+			return fmt.Errorf("remove the watchdog device from systemd's file descriptor store: %w", err)
 		}
 	}
 	f := w.file

@@ -27,7 +27,7 @@ const maxEntries = 1 << 16
 var (
 	// ErrKey indicates that a key is too short or too long, or contains an invalid
 	// character.
-	ErrKey = fmt.Errorf("%w: cmap key", messaging.ErrInvalid)
+	ErrKey = fmt.Errorf("%w: bad cmap key name", messaging.ErrInvalid)
 	// ErrType indicates that a type is unknown or that a value is invalid for its type.
 	ErrType = fmt.Errorf("%w: the cmap type is unknown or the value does not match it", messaging.ErrInvalid)
 	// ErrFull indicates that the map has reached its limit of keys or watches.

@@ -184,7 +184,7 @@ func Unpack(packed []byte) ([]byte, error) {
 		err = errors.New("the decompressed data is shorter than its header says")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %d of %d bytes: %w", ErrMalformed, n, size, err)
+		return nil, fmt.Errorf("%w: decompressed %d of %d bytes: %w", ErrMalformed, n, size, err)
 	}
 	return out, nil
 }

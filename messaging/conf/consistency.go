@@ -104,7 +104,7 @@ func (b *builder) checkNodes() {
 		names[n.Name] = n.Line
 		for _, a := range n.Addrs {
 			if fault := c.addressProblem(a); fault != "" {
-				b.addError(n.Line, "address %s of the node %s", a, fault)
+				b.addError(n.Line, "the node's address %s %s", a, fault)
 			}
 			if at, ok := addrs[a]; ok {
 				b.addError(n.Line, "address %s is used by the node at line %d too", a, at)

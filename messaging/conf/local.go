@@ -58,13 +58,13 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 				return &c.Nodes[i], nil
 			}
 		}
-		return nil, fmt.Errorf("%w: totem.nodeid is %d", ErrNotListed, c.NodeID)
+		return nil, fmt.Errorf("%w: no node has the nodeid %d, which totem.nodeid specifies", ErrNotListed, c.NodeID)
 	}
 	if m.NodeName != "" {
 		if n := c.byName(m.NodeName); n != nil {
 			return n, nil
 		}
-		return nil, fmt.Errorf("%w: the node name is %q", ErrNotListed, m.NodeName)
+		return nil, fmt.Errorf("%w: no node is named %q", ErrNotListed, m.NodeName)
 	}
 	var found []*NodeConf
 	for i := range c.Nodes {
@@ -85,9 +85,10 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 		}
 	}
 	if len(found) > 1 {
-		return nil, fmt.Errorf("%w: %d nodes have addresses of this machine; set totem.nodeid", ErrNotListed, len(found))
+		return nil, fmt.Errorf("%w: cannot tell which node it is, because the addresses of %d nodes belong to this "+
+			"machine; set totem.nodeid", ErrNotListed, len(found))
 	}
-	return nil, fmt.Errorf("%w: no node has a ring0_addr of this machine, and no node is named %q", ErrNotListed, m.Hostname)
+	return nil, fmt.Errorf("%w: no node's ring0_addr belongs to this machine, and no node is named %q", ErrNotListed, m.Hostname)
 }
 
 func hostNames(host string) []string {

@@ -192,7 +192,7 @@ func (b *builder) assignHeuristic(k Key, path string) (ok bool) {
 		}
 	}
 	if strings.TrimSpace(k.Value) == "" || name == "" {
-		b.addError(k.Line, "%s: a check needs a name and a value", k.Name)
+		b.addError(k.Line, "%s: a heuristic needs a name and a value, as in exec_NAME: COMMAND or ping_NAME: ADDRESS", k.Name)
 		return true
 	}
 	if len(h.Execs)+len(h.Pings) >= MaxHeuristics {
@@ -438,6 +438,7 @@ func (b *builder) checkHeuristics() {
 		}
 	}
 	if m := d.Heuristics.Mode; (m == "on" || m == "sync") && len(d.Heuristics.Execs)+len(d.Heuristics.Pings) == 0 {
-		b.addQuorumError("heuristics are on but there is no exec_NAME or ping_NAME", "device.heuristics.mode")
+		b.addQuorumError("heuristics are enabled, but none is defined: add an exec_NAME or ping_NAME key",
+			"device.heuristics.mode")
 	}
 }

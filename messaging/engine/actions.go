@@ -315,7 +315,7 @@ func (e *Engine) handleLinkActions(as []link.Action) {
 			e.cfg.Log.Warn("peer silent", "node", uint32(a.Peer), "reason", a.Why)
 			down = append(down, a.Peer)
 		case *link.PeerUp:
-			e.cfg.Log.Info("peer heard", "node", uint32(a.Peer))
+			e.cfg.Log.Info("peer is reachable", "node", uint32(a.Peer))
 			e.step(&totem.SuspectCleared{Node: a.Peer})
 		case *link.LinkChange:
 			state := "down"
@@ -488,14 +488,14 @@ func (e *Engine) logNotice(n *totem.Notice) {
 				e.cfg.Totem.Token.Milliseconds(), (e.cfg.Totem.Token * 12 / 10).Milliseconds())
 		}
 	case "process_paused":
-		e.cfg.Log.Warn("process was paused", "for", n.Why)
+		e.cfg.Log.Warn("this daemon was paused or got no CPU time", "for", n.Why)
 		e.announce("warning", "TOTEM", "Process pause detected for %s, flushing membership messages.", n.Why)
 	case "member_lacks_messages":
 		e.cfg.Log.Warn("a member keeps losing messages; check its load, its receive errors and the path to it",
 			"node", n.From, "reason", n.Why)
 	case "duplicate_node_id", "failed_to_receive", "submit_refused":
-		e.cfg.Log.Error("ring error", "name", n.Name, "node", n.From, "reason", n.Why)
+		e.cfg.Log.Error("the ring protocol reported an error", "name", n.Name, "node", n.From, "reason", n.Why)
 	default:
-		e.cfg.Log.Debug("ring notice", "name", n.Name, "from", n.From, "to", n.To, "cause", n.Why)
+		e.cfg.Log.Debug("the ring protocol reported an event", "name", n.Name, "from", n.From, "to", n.To, "cause", n.Why)
 	}
 }

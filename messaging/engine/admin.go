@@ -39,7 +39,7 @@ func (b *Bus) KillNode(ctx context.Context, node messaging.NodeID) error {
 
 // handleKill handles a kill request, and stops the engine if this node is its target.
 func (e *Engine) handleKill(s *cpg.Service, op *operation) {
-	e.cfg.Log.Warn("node killed", "node", uint32(op.Node), "by", uint32(s.From))
+	e.cfg.Log.Warn("received a request to kill the messaging daemon of a node", "node", uint32(op.Node), "by", uint32(s.From))
 	if op.Node == e.cfg.Self {
 		e.announce("error", "CFG", "Killed by node %d: killed by cfgtool", s.From)
 		e.fail(fmt.Errorf("%w (node %d)", ErrKilled, s.From))

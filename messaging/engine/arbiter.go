@@ -60,7 +60,7 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	withdrawn := e.votes.DeviceLost()
 	e.handleQuorumActions(append(withdrawn, e.votes.Reconfigure(q)...))
 	if wasQuorate && !e.votes.Result().Quorate && d.Arbiter != nil {
-		e.cfg.Log.Warn("the reload restarts the quorum device; this partition has no quorum until the device votes again")
+		e.cfg.Log.Warn("this partition has lost quorum until the quorum device, which the reload restarted, votes again")
 	}
 	if a.stop != nil {
 		a.stop()
@@ -70,7 +70,7 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 	if a.start != nil {
 		a.start()
 	}
-	e.cfg.Log.Info("arbitration device changed", "present", d.Arbiter != nil)
+	e.cfg.Log.Info("the reload added, changed or removed the quorum device", "present", d.Arbiter != nil)
 }
 
 // onDeviceVote applies the device's vote.

@@ -209,7 +209,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.reconfigureRing(c.Totem)
 	e.reconfigureVotes(c.quorumConfig(), c.Device)
 	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
-		e.cfg.Log.Warn("the reload changed the votes of nodes; check that all nodes have applied it, or two partitions may become quorate",
+		e.cfg.Log.Warn("the reload changed node votes; check that all nodes have applied it, because otherwise two partitions may become quorate",
 			"setting", "quorum_votes")
 	}
 	if c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes {

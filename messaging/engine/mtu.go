@@ -46,7 +46,7 @@ func (e *Engine) applyPathMTUs() {
 	}
 	if all && want != e.ringMTU {
 		e.ringMTU = want
-		e.cfg.Log.Info("packet size changed", "bytes", want, "of", e.cfg.Totem.MTU)
+		e.cfg.Log.Info("the ring's packet size was adjusted to the path MTU", "bytes", want, "of", e.cfg.Totem.MTU)
 		e.reconfigureRing(e.cfg.Totem)
 	}
 }

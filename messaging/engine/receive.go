@@ -53,7 +53,7 @@ func (e *Engine) Receive(batch []transport.Packet) {
 			b.wants = append(b.wants, helloRequest{o.From, p.Link, p.Src})
 		}
 		if o.NewBoot {
-			e.cfg.Log.Info("peer started", "node", uint32(o.From), "addr", p.Src.Addr().String())
+			e.cfg.Log.Info("a peer's daemon has started or restarted", "node", uint32(o.From), "addr", p.Src.Addr().String())
 		}
 		// A peer counts as up only after the handshake is complete in both directions.
 		// Before that, the peer would drop our packets, possibly including a commit token.

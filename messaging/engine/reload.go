@@ -57,7 +57,8 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	err := b.e.call(ctx, func() {
 		switch {
 		case b.e.cfg.Read == nil:
-			failed = fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid)
+			failed = fmt.Errorf("%w: cannot reload, because this daemon was started without a configuration file",
+				messaging.ErrInvalid)
 		case b.e.reload.answer != nil:
 			failed = reload.ErrBusy
 		default:
@@ -90,7 +91,7 @@ func (e *Engine) handleReloadActions(as []reload.Action) {
 			e.publishReloadStatus(true, nil)
 			e.readConfigAsync(func(d *Draft, err error) { e.voteOnReload(a, d, err) })
 		case *reload.Behind:
-			e.cfg.Log.Warn("the other nodes run a different configuration; rereading the file",
+			e.cfg.Log.Warn("the other nodes run a different configuration; rereading corosync.conf",
 				"node", uint32(a.Node), "digest", fmt.Sprintf("%x", a.Stamp.Digest))
 			e.readConfigAsync(func(d *Draft, err error) { e.applyMissedReload(a, d, err) })
 		case *reload.Submit:
@@ -120,7 +121,8 @@ func (e *Engine) handleReloadActions(as []reload.Action) {
 // function while holding the engine's lock.
 func (e *Engine) readConfigAsync(then func(*Draft, error)) {
 	if e.cfg.Read == nil {
-		then(nil, fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid))
+		then(nil, fmt.Errorf("%w: cannot reload, because this daemon was started without a configuration file",
+			messaging.ErrInvalid))
 		return
 	}
 	e.wg.Go(func() {
@@ -191,7 +193,7 @@ func (e *Engine) onUnknownKey(id uint64) {
 		if err != nil || d.Config.Key.ID() != id || len(e.ringSet) > 1 || e.reload.core.Open() {
 			return
 		}
-		e.cfg.Log.Warn("the other nodes have changed the key; switching to the key in the file")
+		e.cfg.Log.Warn("the other nodes use a new authkey; switching to the matching key in this node's key file")
 		e.guard.Stage(d.Config.Key)
 		if err := e.guard.Switch(d.Config.Key); err != nil {
 			e.cfg.Log.Error("cannot change the key", "error", err)
@@ -220,7 +222,7 @@ func (e *Engine) reloadIfAddressChanged() {
 		}
 		e.post(func() {
 			if alone() {
-				e.cfg.Log.Warn("this machine does not have the node's address; switching to the address in the file")
+				e.cfg.Log.Warn("this node's ring address no longer exists on this machine; reloading corosync.conf to use the new address")
 				e.handleReloadActions(e.reload.core.Ask())
 			}
 		})
@@ -232,7 +234,8 @@ func (e *Engine) commitDraft(number uint64) {
 	d := e.reload.draft
 	e.reload.draft = nil
 	if d == nil {
-		e.fail(fmt.Errorf("engine: configuration %d was committed but is not staged on this node", number))
+		e.fail(fmt.Errorf("engine: the cluster committed configuration %d, but this node has not prepared it and cannot apply it",
+			number))
 		return
 	}
 	if err := e.applyDraft(d); err != nil {

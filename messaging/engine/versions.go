@@ -63,6 +63,7 @@ func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	if why == "" {
 		return // the node has been upgraded meanwhile
 	}
-	e.cfg.Log.Warn("node refused", "node", uint32(id), "reason", string(auth.NoProtocol), "explanation", e.nameOf(id)+" "+why)
+	e.cfg.Log.Warn("excluding a node because it has no protocol version in common with the ring",
+		"node", uint32(id), "reason", string(auth.NoProtocol), "explanation", e.nameOf(id)+" "+why)
 	e.step(&totem.SuspectDown{Nodes: []messaging.NodeID{id}})
 }

@@ -56,7 +56,7 @@ func Load(s Source) (*conf.Config, error) {
 		return nil, err
 	}
 	for _, w := range c.Warnings {
-		s.Log.Warn("configuration remark", "at", fmt.Sprintf("%s:%d", w.File, w.Line), "remark", w.Text)
+		s.Log.Warn("corosync.conf has a questionable setting", "at", fmt.Sprintf("%s:%d", w.File, w.Line), "remark", w.Text)
 	}
 	return c, nil
 }
@@ -265,7 +265,8 @@ func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) 
 		}
 		lacks = append(lacks, fmt.Sprintf("%q has no IPv%d address", without, family))
 	}
-	return 0, fmt.Errorf("conf: ring%d_addr of the nodes: %s (all addresses of a link must have the same IP version, which totem.ip_version must allow)",
+	return 0, fmt.Errorf("conf: the nodes' ring%d_addr values have no usable IP version in common: "+
+		"%s (all addresses of a link must have the same IP version, and totem.ip_version must allow it)",
 		l, strings.Join(lacks, ", "))
 }
 
@@ -354,9 +355,9 @@ const knetFrame = 64 << 10
 func quorumConfig(s Source, c *conf.Config, self messaging.NodeID) quorum.Config {
 	out := c.Voting(self)
 	if out.Off {
-		s.Log.Warn("no quorum provider and no nodelist: every partition counts as quorate")
+		s.Log.Warn("every partition counts as quorate because corosync.conf has neither a quorum provider nor a nodelist")
 	} else if c.Quorum.Provider == "" {
-		s.Log.Warn("no quorum provider is set: corosync_votequorum is used, with the nodelist's votes")
+		s.Log.Warn("quorum.provider is not set; using corosync_votequorum with the votes from the nodelist")
 	}
 	return out
 }

@@ -232,7 +232,7 @@ func TestBuildRejectsInvalidConfigurations(t *testing.T) {
 		name, text, node, want string
 		resolve                map[string]string
 	}{
-		{name: "not listed", text: text, node: "nodeX", want: `the node name is "nodeX"`},
+		{name: "not listed", text: text, node: "nodeX", want: `no node is named "nodeX"`},
 		{name: "no such name", text: strings.ReplaceAll(text, "127.0.33.2", "far"), node: "node1", want: `ring0_addr "far" of node 2`},
 		{
 			name: "own name on loopback", text: strings.ReplaceAll(strings.ReplaceAll(text, "127.0.33.1", "near"), "127.0.33.2", "192.0.2.2"), node: "node1",

@@ -129,8 +129,9 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 		cl.cluster = c.joinCluster(cl)
 		c.notice(cl, false, "client joined", cl.addr)
 		if c.cfg.CertRequired && !cl.secured {
-			c.notice(cl, true, "client without a certificate", "anyone who can reach this port can vote on behalf of cluster "+cl.name+
-				": give its nodes certificates, then start this server with -s required")
+			c.notice(cl, true, "accepted a client that has no certificate",
+				"anyone who can reach this port can vote on behalf of cluster "+cl.name+
+					": give its nodes certificates, then start this server with -s required")
 		}
 	} else {
 		c.notice(cl, true, "client refused", code.String())

@@ -32,7 +32,7 @@ func TestAuthenticatedClientReplacesUnauthenticatedClient(t *testing.T) {
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	var s strings.Builder
 	b.connect(&s, "192.0.2.66:1", 1, false)
-	if !strings.Contains(s.String(), "client without a certificate") {
+	if !strings.Contains(s.String(), "a client that has no certificate") {
 		t.Errorf("no warning was logged:\n%s", &s)
 	}
 	s.Reset()

@@ -21,10 +21,10 @@ var (
 func (c *Core) CheckExpected(v uint32) error {
 	total := c.orderedTotal()
 	if v < total || v == 0 {
-		return fmt.Errorf("%w: %d expected votes is less than the %d votes present", ErrVotes, v, total)
+		return fmt.Errorf("%w: cannot set the expected votes to %d, because %d votes are already present", ErrVotes, v, total)
 	}
 	if v > MaxVotes {
-		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
+		return fmt.Errorf("%w: the expected votes must not exceed %d", ErrVotes, MaxVotes)
 	}
 	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {
 		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
@@ -66,9 +66,9 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	n := c.nodes[id]
 	switch {
 	case n == nil:
-		return fmt.Errorf("%w: node %d was never seen", messaging.ErrNoNode, id)
+		return fmt.Errorf("%w: node %d has not been a member since this daemon started", messaging.ErrNoNode, id)
 	case votes > MaxVotes:
-		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
+		return fmt.Errorf("%w: the votes of a node must not exceed %d", ErrVotes, MaxVotes)
 	}
 	total := c.orderedTotal()
 	if n.member {

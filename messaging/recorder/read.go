@@ -18,7 +18,7 @@ var (
 	ErrNoRecording = errors.New("recorder: not a recording of this program")
 	ErrVersion     = errors.New("recorder: the recording is from another version; read it with the program that wrote it")
 	ErrCutOff      = errors.New("recorder: the file is truncated or corrupt")
-	ErrTooBig      = errors.New("recorder: the file is larger than any recording")
+	ErrTooBig      = errors.New("recorder: the file is too large to be a recording")
 	ErrBroken      = errors.New("recorder: the checksum is correct, but the content is invalid")
 )
 

@@ -139,7 +139,7 @@ func DecodeEvent(b []byte) (Event, error) {
 		num(&a, &e.Seq)
 		ev = e
 	default:
-		return nil, fmt.Errorf("%w: event of kind %d", ErrArchive, b[0])
+		return nil, fmt.Errorf("%w: unknown event kind %d", ErrArchive, b[0])
 	}
 	if a.err == nil && len(a.b) > 0 {
 		a.fail()

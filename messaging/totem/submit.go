@@ -192,7 +192,7 @@ func (c *Core) deliverContiguous() {
 	}
 }
 
-var errOrigin = errors.New("totem: message from a node that is not a member of its ring")
+var errOrigin = errors.New("totem: the sender of a message is not a member of the ring in which the message was sent")
 
 // deliver unpacks one packet and delivers its messages. It skips messages that are
 // malformed or have an invalid origin. Every member receives the same bytes, so all

@@ -126,7 +126,8 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 	}
 	g.rejoin = groupJoinFunc(g)
 	if err := g.rejoin(); err != nil {
-		u.log.Warn("multicast group not joined yet", "link", l.Link, "group", l.Group.Addr().String(), "error", err)
+		u.log.Warn("cannot join the multicast group; retrying later",
+			"link", l.Link, "group", l.Group.Addr().String(), "error", err)
 	}
 	return []*socket{s, g}, nil
 }
@@ -416,7 +417,7 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 		u.stats.rxErrors.Add(1)
 	}
 	if !u.reportErrors(s) && !woken && !isPendingICMPError(err) {
-		u.log.Warn("receive error", "link", s.cfg.Link, "error", err)
+		u.log.Warn("cannot receive packets on a link", "link", s.cfg.Link, "error", err)
 		select { // avoid spinning on a persistent error
 		case <-s.closed:
 			return false

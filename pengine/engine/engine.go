@@ -97,7 +97,8 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 		"input", reply.InputFile, "fenced", len(res.Fence), "errors", len(res.Errors), "warnings", len(res.Warnings),
 		"elapsed", reply.Elapsed)
 	for _, c := range res.Changes {
-		e.cfg.Log.Debug("transition change", "transition", id, "verb", c.Verb, "node", c.Node, "resource", c.Resource,
+		e.cfg.Log.Debug("the transition changes a resource or a node",
+			"transition", id, "verb", c.Verb, "node", c.Node, "resource", c.Resource,
 			"from", c.From, "to", c.To, "reason", c.Reason)
 	}
 	return reply, nil

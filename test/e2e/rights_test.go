@@ -37,7 +37,7 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	}
 	to := c.awaitMove(active, settleTimeout)
 	c.logMeasurement("executor killed during a 3 s fencing: time from power loss to the group running elsewhere", time.Since(killed))
-	if out := to.Journal(t.Context(), "-u", "quorate-crmd"); strings.Contains(out, "without the executor") {
+	if out := to.Journal(t.Context(), "-u", "quorate-crmd"); strings.Contains(out, "running the fence agent directly") {
 		t.Errorf("the controller ran the fence agent itself:\n%s", out)
 	}
 }
@@ -142,7 +142,7 @@ func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	c.awaitIdle()
 	active.Kill()
 	to := c.awaitMove(active, settleTimeout)
-	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "without the executor") {
+	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "running the fence agent directly") {
 		t.Errorf("no controller ran the fence agent itself:\n%s", out)
 	}
 }

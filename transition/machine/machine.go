@@ -118,7 +118,8 @@ func (m *Machine) checkRunning() error {
 	for _, r := range m.opts.Running {
 		a := m.actions[r.ActionID]
 		if a == nil || a.src.Kind == graph.PseudoEvent || seen[r.ActionID] {
-			return fmt.Errorf("%w: action %d cannot be running: it is unknown, a pseudo event or listed twice",
+			return fmt.Errorf("%w: action %d is listed as already running, but it is not in the graph, "+
+				"is a pseudo event or is listed twice",
 				transition.ErrInvalid, r.ActionID)
 		}
 		seen[r.ActionID] = true
@@ -183,7 +184,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	case c.Failed:
 		m.block(a)
 	default:
-		return out, fmt.Errorf("%w: action %d was not fired", transition.ErrInvalid, c.ActionID)
+		return out, fmt.Errorf("%w: cannot confirm action %d, because it has not been fired", transition.ErrInvalid, c.ActionID)
 	}
 	if failed && !c.Quiet {
 		m.recordAbort(transition.Abort{

@@ -53,12 +53,12 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph
 	defer func() {
 		// The node has to stop its resources even if the scheduler has a bug.
 		if cause := recover(); cause != nil {
-			g, err = nil, fmt.Errorf("plan the stops of %s: %v", host.Name, cause)
+			g, err = nil, fmt.Errorf("the scheduler panicked while planning to stop the resources on %s: %v", host.Name, cause)
 		}
 	}()
 	res, err := sched.Schedule(sched.Input{CIB: buildInput(cib, host, guests), Now: now})
 	if err != nil {
-		return nil, fmt.Errorf("plan the stops of %s: %w", host.Name, err)
+		return nil, fmt.Errorf("cannot plan how to stop the resources on %s: %w", host.Name, err)
 	}
 	return res.Graph, nil
 }

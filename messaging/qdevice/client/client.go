@@ -78,7 +78,7 @@ var _ engine.Arbiter = (*Client)(nil)
 // New creates a client.
 func New(cfg Config) (*Client, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Checks == nil || cfg.Timeout <= 0 {
-		return nil, errors.New("client: clock, log, checks or timeout is missing")
+		return nil, errors.New("client: Config.Clock, Config.Log, Config.Checks and a positive Config.Timeout are required")
 	}
 	if cfg.Core.TLS != qnet.TLSUnsupported && cfg.TLS == nil {
 		return nil, errors.New("client: TLS is enabled, but no certificate is configured")

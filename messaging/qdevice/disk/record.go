@@ -130,7 +130,7 @@ func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error)
 	}
 	if c := r.content(cluster); !bytes.HasPrefix(b, c) ||
 		bytes.Count(b[len(c):BlockSize-sumSize], []byte{0}) != BlockSize-sumSize-len(c) {
-		return record{}, false, fmt.Errorf("%w: it has unexpected extra data", ErrTorn)
+		return record{}, false, fmt.Errorf("%w: the block has unexpected data after its record", ErrTorn)
 	}
 	return r, true, nil
 }

@@ -140,5 +140,6 @@ func runPingProgram(ctx context.Context, addr netip.Addr) error {
 			return execute(ctx, []string{path, "-n", "-q", "-c", "1", "-w", strconv.Itoa(wait), addr.String()})
 		}
 	}
-	return errors.New("heuristics: echo requests are not allowed and there is no ping program")
+	return errors.New("heuristics: cannot ping, because this process may not open an ICMP socket and the ping program is " +
+		"not installed")
 }

@@ -52,7 +52,7 @@ func Ping(name, addrs string) (Check, error) {
 		c.Pings = append(c.Pings, a.Unmap())
 	}
 	if len(c.Pings) == 0 {
-		return Check{}, fmt.Errorf("heuristics: ping_%s: no address", name)
+		return Check{}, fmt.Errorf("heuristics: ping_%s needs at least one IP address", name)
 	}
 	return c, nil
 }

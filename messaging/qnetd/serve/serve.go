@@ -57,7 +57,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, errors.New("serve: TLS is enabled, but no certificate is configured")
 	}
 	if cfg.Clock == nil || cfg.Log == nil {
-		return nil, errors.New("serve: clock or log is missing")
+		return nil, errors.New("serve: Config.Clock and Config.Log are required")
 	}
 	return &Server{cfg: cfg, events: make(chan any, eventQueue), done: make(chan struct{}), conns: map[qnetd.Client]*conn{}}, nil
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrImage is returned for data that is not a serialized value of the requested type.
-var ErrImage = errors.New("image: the data does not match the type")
+var ErrImage = errors.New("image: the data is not a serialized value of the expected type")
 
 // Append appends the serialized form (the image) of v to b.
 func Append(b []byte, v any) []byte { return appendValue(b, reflect.ValueOf(v)) }

@@ -67,7 +67,7 @@ var _ engine.Arbiter = (*Device)(nil)
 // New creates a device.
 func New(cfg Config) (*Device, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Checks == nil || cfg.Timeout <= 0 {
-		return nil, errors.New("file: clock, log, checks or timeout is missing")
+		return nil, errors.New("file: Config.Clock, Config.Log, Config.Checks and a positive Config.Timeout are required")
 	}
 	if len(cfg.Core.Nodes) > disk.MaxNodes {
 		return nil, fmt.Errorf("file: a quorum disk has room for at most %d nodes, but the cluster has %d",
