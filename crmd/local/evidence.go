@@ -100,8 +100,12 @@ func (l *Node) evidence(m method, uuid string) string {
 // The node_state element can refute the self-fencing record, because an administrator may have
 // restored an old record from a backup. A retraction that this node has yet to write counts too.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
-	evidence := l.evidence(m, n.UUID())
-	denied := evidence == recordRetracted || l.reportedRecord(m, n.UUID()) == recordRetracted ||
+	reported := l.reportedRecord(m, n.UUID())
+	if m == byWatchdog && reported == recordRetracted && l.joinedUnconfigured(n.UUID()) {
+		reported = recordUnchanged
+	}
+	evidence := cmp.Or(l.storedRecord(m, n.UUID()), reported)
+	denied := evidence == recordRetracted || reported == recordRetracted ||
 		n.ID != l.Cfg.Self && l.hasLeftResourcesBehind(n)
 	switch {
 	case denied && m == byWatchdog:
@@ -114,6 +118,17 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		return fmt.Errorf("there is no record that %s arms a watchdog: start its stack, or confirm that it is down", n.Name)
 	}
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
+}
+
+// joinedUnconfigured reports whether a node has neither tried to arm its watchdog nor probed any resource,
+// as after joining with an empty configuration. Its unarmed watchdog then does not refute its record,
+// which only promises that no resource runs without the watchdog.
+func (l *Node) joinedUnconfigured(uuid string) bool {
+	state := l.NodeState(uuid)
+	for range document.All(state, "lrm_resource") {
+		return false
+	}
+	return document.Get(state, fencing.WatchdogNote) == ""
 }
 
 // hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources
