@@ -108,3 +108,7 @@ func Tag(ctx context.Context) string {
 // AttrUnusableDaemons is a transient node attribute that lists the daemons that are down, hung or crashing on the
 // node. The names are separated by spaces.
 const AttrUnusableDaemons = "unusable-daemons"
+
+// AttrOutdatedCIB is a transient node attribute. The DC sets it on its own node while it starts, promotes and
+// fences nothing because other nodes, whose CIB daemons are not running, may have a newer CIB.
+const AttrOutdatedCIB = "cib-outdated"

@@ -399,9 +399,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.noteSeparation(together)
 		c.leaveTerm() // the members that left may have continued without this one
 	}
-	if slices.ContainsFunc(ch.Left, func(l messaging.MemberChange) bool { return l.Reason == messaging.ReasonNodeDown }) {
-		c.fresh.upToDate = false
-	}
+	c.noteNodesDown(ch.Left)
 	c.forgetDeparted(ch.Left)
 	if c.mode == ModeRefused && c.negotiated.refused != nil {
 		return

@@ -3,7 +3,12 @@
 
 package replica
 
-import "github.com/quorate/quorate/cib"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging"
+)
 
 // outdatedTicks is how many ticks a possibly outdated replica waits for the other replicas to join.
 // After that, its waiting configuration writes fail with an error that says they may be lost.
@@ -20,7 +25,34 @@ type freshness struct {
 	// and has neither lost quorum nor dropped out of the group since. Unlike upToDate, it needs no
 	// disk and outlasts the loss of a member, because recovery depends on it.
 	hadAllWrites bool
-	waited       int // ticks for which a write has waited for the other replicas
+	// The companions field lists the nodes that are not known to have left this node's ring since
+	// [Core.checkCompanions] last ran.
+	companions []messaging.NodeID
+	waited     int // ticks for which a write has waited for the other replicas
+}
+
+// checkCompanions clears the hadAllWrites flag if nodes have joined the ring that may have been part of a
+// majority without this node. A node that was paused never sees a ring without quorum in that case.
+func (c *Core) checkCompanions() {
+	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
+		return // the quorum view of the group's ring has yet to arrive
+	}
+	stayed := countIn(c.ring.Members, c.fresh.companions)
+	if stayed < len(c.ring.Members) && 2*stayed < len(c.ring.Nodes) {
+		c.fresh.hadAllWrites = false
+	}
+	c.fresh.companions = slices.Clone(c.ring.Members)
+}
+
+// noteNodesDown handles the members that have left the group together with their nodes.
+func (c *Core) noteNodesDown(left []messaging.MemberChange) {
+	for _, l := range left {
+		if l.Reason == messaging.ReasonNodeDown {
+			c.fresh.upToDate = false
+			c.fresh.companions = slices.DeleteFunc(c.fresh.companions, func(n messaging.NodeID) bool { return n == l.Member.Node })
+		}
+	}
+	c.checkCompanions()
 }
 
 // mayBeOutdated reports whether a replica outside the group may have a newer document. That is

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging"
 )
 
 // A controller's cib_sync succeeds only if the replica has the acknowledged writes. It waits for no disk.
@@ -26,6 +27,17 @@ func TestHeldOnlySyncFailsOnOutdatedReplica(t *testing.T) {
 			w.crash(w.nodes[1])
 			w.part[w.nodes[1].id] = 1
 			w.boot(w.nodes[1])
+		}},
+		"a paused node meets a node that has lost its replica": {fault: func(w *simCluster) {
+			w.ring += 2 // The other nodes have had a ring of their own.
+			n, voter := w.nodes[0], w.nodes[1]
+			change := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: w.ring}, Members: []messaging.MemberID{n.member}}
+			for _, other := range w.nodes[1:] {
+				change.Left = append(change.Left, messaging.MemberChange{Member: other.member, Reason: messaging.ReasonNodeDown})
+				other.core, other.inRing = nil, other == voter
+			}
+			w.post(n, &View{Change: change})
+			w.post(n, &Quorum{View: w.quorumView(0)})
 		}},
 		"cold start of a majority": {current: true, fault: func(w *simCluster) {
 			w.powerOff()
@@ -51,5 +63,25 @@ func TestHeldOnlySyncFailsOnOutdatedReplica(t *testing.T) {
 				t.Errorf("succeeded: %t, still waiting: %t", w.acked["sync"], len(n.core.waits) > 0)
 			}
 		})
+	}
+}
+
+func TestRestartedReplicaLearnsThatItIsCurrent(t *testing.T) {
+	w := newRunningCluster(t, 5, nil)
+	w.quiet = true
+	n := w.nodes[0]
+	for _, other := range w.nodes[2:] {
+		w.kill(other)
+		w.drain()
+	}
+	w.kill(n)
+	w.drain()
+	w.start(n)
+	w.drain()
+	n.asked[n.next+1] = "sync"
+	w.request(n, cib.Request{Op: cib.OpSync, HeldOnly: true})
+	w.drain()
+	if !w.acked["sync"] {
+		t.Error("the replica does not trust a document from a replica that has every write")
 	}
 }

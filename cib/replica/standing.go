@@ -25,9 +25,10 @@ const (
 type ringReport struct {
 	Seq     uint64             `codec:"r,omitempty"` // the ring's sequence number
 	Quorate bool               `codec:"q,omitempty"`
-	Nodes   []messaging.NodeID `codec:"n"` // all configured nodes; see [unnamedNode]
-	Members []messaging.NodeID `codec:"m"` // the nodes that are in the ring
-	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
+	Nodes   []messaging.NodeID `codec:"n"`           // all configured nodes; see [unnamedNode]
+	Members []messaging.NodeID `codec:"m"`           // the nodes that are in the ring
+	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
+	Current bool               `codec:"c,omitempty"` // the sender has all acknowledged writes; see [freshness]
 }
 
 // onQuorumView handles a new quorum view.
@@ -46,6 +47,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 		c.ringID = view.Ring
 		c.checkpoint()
 	}
+	c.checkCompanions()
 	c.reportRing()
 }
 
@@ -54,7 +56,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 // report arrives and the members then ignore the report.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
-		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
+		report := *c.ring
+		report.Current = c.fresh.hadAllWrites
+		c.send(message{Kind: kindRing, Tag: c.tag, Ring: &report})
 	}
 }
 
@@ -67,7 +71,8 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	}
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
-	if c.standingOf(c.self) > standingWeak && c.ring != nil && c.ring.Quorate {
+	// Members that have synchronized share one document, so one member's knowledge holds for all.
+	if c.ring != nil && c.ring.Quorate && (c.standingOf(c.self) > standingWeak || report.Current && report.Seq == c.ring.Seq) {
 		c.fresh.hadAllWrites = true
 	}
 	if now := c.standingOf(c.self); now != own {

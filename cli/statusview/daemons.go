@@ -24,3 +24,15 @@ func (v *View) writeUnusableDaemons(s sink) {
 	}
 	s.End()
 }
+
+// writeOutdatedCIB explains why the DC recovers nothing although it has quorum.
+func (v *View) writeOutdatedCIB(s sink) {
+	dc := v.Cluster.DC
+	if dc == nil || dc.Attrs[crmd.AttrOutdatedCIB] == "" {
+		return
+	}
+	s.Begin("Recovery Blocked")
+	s.Item(v.nodeName(dc) + ": nothing is started, promoted or fenced, because nodes whose cibd is not running " +
+		"may have a newer configuration: start the whole cluster stack on those nodes")
+	s.End()
+}

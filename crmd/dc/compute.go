@@ -75,6 +75,9 @@ func (t *transitions) maybeRunScheduler() {
 	if members := t.membersToEvacuate(); len(members) > 0 {
 		root, t.notBefore = withStandby(root, members), t.Now.Mono+evacuationInterval
 	}
+	if t.DistrustsCIB() {
+		root = frozen(root)
+	}
 	t.Emit(step.SetTimer{Name: timerCompute, At: t.Now.Mono + computeLimit})
 	t.Emit(step.Compute{Token: t.computing, Req: pengine.Request{
 		CIB: document.Compact(t.dropLostShutdowns(t.withLostQuorum(root))), Now: t.Now.Wall,
@@ -109,6 +112,8 @@ func (t *transitions) blockedBy() string {
 		return "nodes are still starting"
 	case isQuorumBehind(t.Cluster):
 		return "the quorum view is behind the membership"
+	case t.CIBCheck.Pending || t.CIBWaitLeft() > 0:
+		return "the CIB may be outdated"
 	}
 	return ""
 }
@@ -180,7 +185,7 @@ func (t *transitions) setHoldTimer() {
 		return
 	}
 	// Several delays may apply. Wait until the longest one has ended.
-	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationWaitLeft(t.Cluster))
+	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationWaitLeft(t.Cluster), t.CIBWaitLeft())
 	if t.run != nil {
 		wait = max(wait, t.since+replanAfter-t.Now.Mono)
 	}

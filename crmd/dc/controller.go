@@ -94,6 +94,7 @@ func (d *Controller) Proceed() {
 	d.transitions.markGuestsDown()
 	d.states.reprobeTargets()
 	d.states.verifyCIB()
+	d.transitions.followCIBCheck()
 	d.transitions.maybeRunScheduler()
 	d.publishState()
 	d.fencer.setFenceTimer()

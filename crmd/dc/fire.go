@@ -24,6 +24,11 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 		t.confirm(a.ID, true, false, true)
 		return
 	}
+	if t.DistrustsCIB() && needsCurrentCIB(a) {
+		t.Log(step.Warn, "skipping an action because the CIB may be outdated", "key", a.OperationKey, "node", a.OnNode)
+		t.skipAction(a)
+		return
+	}
 	targetRC, _ := strconv.Atoi(a.Attr("CRM_meta_op_target_rc"))
 	id := graph.Key{ActionID: a.ID, TransitionID: r.id, TargetRC: targetRC, UUID: t.uuid}
 	key := id.String()

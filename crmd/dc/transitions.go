@@ -48,8 +48,9 @@ type transitions struct {
 	staleRuns  int        // the number of consecutive canceled runs
 	concurrent *run       // the transition that was running when the scheduler run began, or nil
 
-	settled  bool // some DC has run the scheduler since the cluster started
-	released bool // this node was told to shut down, so it makes no more decisions
+	settled    bool // some DC has run the scheduler since the cluster started
+	distrusted bool // the CIB was distrusted after the previous event
+	released   bool // this node was told to shut down, so it makes no more decisions
 
 	progress map[string]time.Duration    // when each node's executor last finished an action, by node name
 	overdue  map[string]bool             // transition keys of inherited operations that timed out

@@ -7,48 +7,89 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging"
 )
 
 // The ring's quorum does not show that this node's CIB has every acknowledged write. The quorum may
-// depend on a node whose CIB daemon is not running, and only that node may know that another has
-// retracted its self-fencing record. The controller therefore asks its CIB daemon in each ring.
+// depend on a node whose CIB daemon is not running, and only that node may know of maintenance mode,
+// a revoked ticket or a retracted self-fencing record. The DC, and each controller that relies on
+// such records, therefore asks its CIB daemon in each ring.
 
 // whyOutdated is the reason for a failed fencing while [Node.mayLackWrites] is true.
 const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes in the ring"
+
+const (
+	timerCIBCheck = "cib check"
+	// firstCheckDelay is the delay after the first negative answer. It is short, because replicas
+	// that have just synchronized need only one more message to know that they are current. The
+	// delay then doubles up to rewriteDelay.
+	firstCheckDelay = 5 * time.Millisecond
+)
 
 // A cibCheck tracks whether the CIB is known to have every acknowledged write.
 type cibCheck struct {
 	token   step.Token       // the request in flight, or 0
 	ring    messaging.RingID // the ring in which the latest request was sent
-	endedAt time.Duration
+	settled bool             // a request of that ring has been answered, and the CIB was not replaced since
+	delay   time.Duration    // the delay after the latest negative answer
+	retryAt time.Duration
 	passed  bool        // the latest request succeeded, and the node has had quorum since it was sent
 	version cib.Version // the CIB's version when the request succeeded
 }
 
 // checkCIB asks the CIB daemon whether its document is current, unless it has said so in this ring.
 func (l *Node) checkCIB() {
-	c := &l.records.check
-	switch {
-	case !l.hasQuorum():
-		*c = cibCheck{}
-	case c.token != 0 || l.Stale:
-	case c.ring != l.Quorum.Ring || !c.passed && l.Now.Mono >= c.endedAt+rewriteDelay:
+	c := &l.cibCheck
+	if !l.hasQuorum() || l.DC != l.Member && !l.records.inUse {
+		*c, l.CIBCheck = cibCheck{}, view.CIBCheck{}
+		return
+	}
+	if c.token == 0 && !l.Stale && (c.ring != l.Quorum.Ring || l.mayLackWrites() && l.Now.Mono >= c.retryAt) {
+		if c.ring != l.Quorum.Ring {
+			c.settled, c.delay = false, 0
+		}
 		c.token, c.ring = l.NextToken(), l.Quorum.Ring
 		l.Emit(step.Write{Token: c.token, Req: cib.Request{Op: cib.OpSync, Client: "crmd"}})
 	}
+	l.CIBCheck.Pending = !c.settled || c.ring != l.Quorum.Ring || c.passed && l.mayLackWrites()
 }
 
 // onCIBChecked handles the answer to the request of [Node.checkCIB].
 func (l *Node) onCIBChecked(v cib.Version, err error) {
-	c := &l.records.check
-	c.token, c.endedAt, c.passed, c.version = 0, l.Now.Mono, err == nil, v
+	c := &l.cibCheck
+	c.token, c.settled, c.passed, c.version = 0, true, err == nil, v
 	c.version.NumUpdates = 0
+	l.CIBCheck.Answered(c.passed, l.Now.Mono)
+	if l.mayLackWrites() { // Even after a success, the version may never arrive if the CIB is replaced.
+		c.delay = min(max(2*c.delay, firstCheckDelay), rewriteDelay)
+		c.retryAt = l.Now.Mono + c.delay
+		l.Emit(step.SetTimer{Name: timerCIBCheck, At: c.retryAt})
+	}
 }
 
 // mayLackWrites reports whether this node has quorum, but its copy of the CIB may lack acknowledged writes.
 func (l *Node) mayLackWrites() bool {
-	c := &l.records.check
+	c := &l.cibCheck
 	return l.Quorum.Quorate && (!c.passed || l.Version.Compare(c.version) < 0)
+}
+
+// showOutdatedCIB keeps [crmd.AttrOutdatedCIB] up to date. It does not set the attribute for the short
+// waits that are normal while nodes start.
+func (l *Node) showOutdatedCIB() {
+	shown := l.Seen.Attr(l.uuid, crmd.AttrOutdatedCIB) != ""
+	wanted := l.DC == l.Member && l.DistrustsCIB() && (shown || l.cibCheck.delay == rewriteDelay)
+	if shown == wanted || l.Stale || l.leaving || !l.isConnected() || l.Now.Mono < l.showOutdatedAt {
+		return
+	}
+	up := cib.AttrUpdate{Node: l.name, Name: crmd.AttrOutdatedCIB, Delete: true}
+	if wanted {
+		up.Value, up.Delete = "true", false
+		l.Log(step.Warn, "this DC starts, promotes and fences nothing, because "+whyOutdated)
+	}
+	l.showOutdatedAt = l.Now.Mono + rewriteDelay
+	l.Emit(step.Attr{Token: l.NextToken(), Up: up})
+	l.Emit(step.SetTimer{Name: timerCIBCheck, At: l.showOutdatedAt})
 }

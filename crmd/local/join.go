@@ -60,6 +60,8 @@ func (l *Node) OnJoinAck(from messaging.MemberID, a *wire.JoinAck) {
 // snapshot.
 func (l *Node) Proceed() {
 	defer l.trackDC()
+	l.checkCIB()
+	l.showOutdatedCIB()
 	l.runDelayed()
 	l.continueDeparture()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {

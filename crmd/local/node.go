@@ -30,6 +30,9 @@ type Node struct {
 	mailbox       sbdState
 	records       selfFencing
 
+	cibCheck       cibCheck
+	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB
+
 	// The state of the join.
 	joined    int  // the ID of the join in which the DC accepted this node, or 0
 	ackedBy   int  // the ID of an accepted join that this node has yet to confirm, or 0
@@ -85,7 +88,7 @@ func (l *Node) Answered(t step.Token, callID int, err error) {
 // history with the CIB. Without the comparison, a lost result would never be written,
 // because the executor reports only changes.
 func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
-	if t != 0 && t == l.records.check.token {
+	if t != 0 && t == l.cibCheck.token {
 		l.onCIBChecked(v, err)
 		return
 	}
@@ -104,7 +107,7 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 // may lack this node's latest writes. The node cannot wait for the DC to request a comparison,
 // because the DC does so only if the DC's own CIB was replaced.
 func (l *Node) CIBReplaced() {
-	l.records.check.ring = messaging.RingID{} // check the new CIB too
+	l.cibCheck.ring = messaging.RingID{} // check the new CIB too
 	l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 }
 
@@ -163,6 +166,7 @@ func (l *Node) Timer(name string) {
 	case timerRecords:
 		l.records.timerSet = false
 		l.SyncRecords()
+	case timerCIBCheck: // Proceed does the work.
 	case timerVouch:
 		l.vouchTick()
 	case timerCutOff:

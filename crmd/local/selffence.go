@@ -35,7 +35,7 @@ type selfFencing struct {
 	// reliedOn holds the self-fencing methods that other nodes may expect this node to use.
 	reliedOn map[method]bool
 	writes   map[recordKey]*recordWrite // the latest write of each record
-	check    cibCheck
+	inUse    bool                       // some node has a record, or may get one
 }
 
 type recordKey struct {
@@ -59,13 +59,8 @@ func (l *Node) SyncRecords() {
 	}
 	l.syncOwnRecord(byWatchdog, l.wantedWatchdogRecord())
 	l.syncOwnRecord(bySBD, l.wantedSBDRecord())
-	inUse := l.syncPeerRecords() || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
-	if inUse {
-		l.checkCIB()
-	} else {
-		l.records.check = cibCheck{}
-	}
-	if inUse && !l.records.timerSet {
+	l.records.inUse = l.syncPeerRecords() || l.isReliedOn(byWatchdog) || l.isReliedOn(bySBD)
+	if l.records.inUse && !l.records.timerSet {
 		l.records.timerSet = true
 		l.Emit(step.SetTimer{Name: timerRecords, At: l.Now.Mono + feedInterval})
 	}

@@ -58,7 +58,7 @@ func DefaultConfig(self messaging.NodeID, name string, newID func() string) Conf
 }
 
 // A Cluster is one controller's view of the cluster. Package crmd/core maintains most of it. Package crmd/local
-// sets WatchesSBD, and crmd/dc updates parts of the node records.
+// sets WatchesSBD and CIBCheck, and crmd/dc updates parts of the node records.
 type Cluster struct {
 	Cfg     Config
 	Now     step.Time // the time of the current event
@@ -105,6 +105,8 @@ type Cluster struct {
 	Stale   bool // the CIB watch has failed, so Root may be out of date
 	Seen    Index
 	Options options.Cluster
+	// CIBCheck says whether Root is known to hold every acknowledged write.
+	CIBCheck CIBCheck
 
 	// Fences is this node's log of fencing operations.
 	Fences *fencing.Log

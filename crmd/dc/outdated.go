@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A DC whose CIB may be outdated first waits for the missing CIB daemons. If they stay away, it plans as
+// a partition without quorum does under no-quorum-policy=freeze. Healthy resources then keep running, and
+// stops after a failure, a shutdown request or the loss of a ticket are not held up.
+
+// followCIBCheck requests a new plan when the DC begins or ceases to distrust its CIB.
+func (t *transitions) followCIBCheck() {
+	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
+		t.distrusted = distrusts
+		t.invalidate("the CIB is no longer, or again, known to be current")
+	}
+}
+
+// needsCurrentCIB reports whether an action is unsafe if the CIB is outdated.
+func needsCurrentCIB(a *graph.Action) bool {
+	return slices.Contains([]string{"start", "promote", "migrate_to", "stonith"}, a.Operation)
+}
+
+// frozen returns a copy of the CIB in which the cluster has no quorum and no-quorum-policy is "freeze".
+func frozen(root *etree.Element) *etree.Element {
+	const policy = "no-quorum-policy"
+	root = document.Clone(root)
+	document.Set(root, "have-quorum", "0")
+	config := document.Section(root, "crm_config")
+	if config == nil {
+		return root
+	}
+	for _, pair := range slices.Collect(document.All(config, "nvpair")) {
+		if document.Get(pair, "name") == policy {
+			document.Set(pair, "value", "freeze")
+		}
+	}
+	set := document.Add(config, "cluster_property_set", "id", "outdated-cib-options")
+	document.Add(set, "nvpair", "id", "outdated-cib-options-"+policy, "name", policy, "value", "freeze")
+	return root
+}

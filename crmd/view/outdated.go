@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/crmd/internal/nodes"
+)
+
+// cibWait is how long a DC whose CIB may be outdated waits for the other nodes' CIB daemons before it
+// plans at all. A node that boots normally starts that daemon within a few seconds of joining the ring.
+const cibWait = 10 * time.Second
+
+// A CIBCheck says whether this node's CIB is known to hold every acknowledged write. Package crmd/local
+// maintains it while the node has quorum and depends on the answer.
+type CIBCheck struct {
+	// Pending is set while the CIB daemon has not answered for the present ring and document.
+	Pending bool
+	// failedSince is when the CIB daemon first gave a negative answer, unless a positive one has followed.
+	failedSince nodes.Mark
+}
+
+// Answered records the CIB daemon's answer.
+func (c *CIBCheck) Answered(current bool, now time.Duration) {
+	switch {
+	case current:
+		c.failedSince = nodes.Mark{}
+	case !c.failedSince.Set:
+		c.failedSince = nodes.MarkAt(now)
+	}
+}
+
+// CIBWaitLeft returns how much longer the DC postpones all planning because its CIB may be outdated.
+func (c *Cluster) CIBWaitLeft() time.Duration {
+	if since := c.CIBCheck.failedSince; since.Set {
+		return max(since.At+cibWait-c.Now.Mono, 0)
+	}
+	return 0
+}
+
+// DistrustsCIB reports whether the DC must not start, promote or fence, because its CIB may be outdated.
+// A cluster that is allowed to run without a majority accepts that risk after a limited wait. It would
+// accept it at once if the nodes without a CIB daemon were switched off.
+func (c *Cluster) DistrustsCIB() bool {
+	return c.CIBCheck.failedSince.Set && (c.CIBWaitLeft() > 0 || c.needsMajority())
+}
+
+// needsMajority reports whether the cluster acts only while a majority of its nodes are in the ring.
+func (c *Cluster) needsMajority() bool {
+	members := 0
+	for _, n := range c.Quorum.Nodes {
+		if n.Member {
+			members++
+		}
+	}
+	return 2*members > len(c.Quorum.Nodes) && c.Options.Text("no-quorum-policy") != "ignore" &&
+		!slices.Contains(c.Quorum.Flags, "2Node") && !slices.Contains(c.Quorum.Flags, "Qdevice")
+}

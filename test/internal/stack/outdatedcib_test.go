@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+)
+
+// Node 3 has missed that db was disabled, and gets quorum from a node whose cibd stays away for a while.
+func TestDCWaitsForCurrentCIB(t *testing.T) {
+	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
+resource name=db prefer=node1
+shutdown node=node3 for=3m
+disable resource=db for=30m via=node1 after=1m
+shutdown node=node1 for=30m after=30s
+power-off node=node2 for=20s after=30s
+kill node=node2 daemon=cibd for=150s after=20001ms`}.play(t, 0)
+	if failure != nil {
+		t.Fatal(failure)
+	}
+	_, trace, _ = strings.Cut(trace, "STEP kill")
+	outage, later, _ := strings.Cut(trace, "node2 cibd starts")
+	for _, action := range []string{"Initiating start", "Requesting fencing"} {
+		if strings.Contains(outage, action) {
+			t.Errorf("the log has %q while the CIB is outdated", action)
+		}
+	}
+	if !strings.Contains(outage, `cib-outdated of node3 = "true"`) || !strings.Contains(later, `cib-outdated of node3 = ""`) {
+		t.Error("the status does not show when the wait begins and ends")
+	}
+}
+
+func TestClusterWithoutMajorityRecoversBesideNodeWithoutCIB(t *testing.T) {
+	for _, cluster := range []string{"nodes=2", "nodes=3 no-quorum-policy=ignore"} {
+		_, failure := variant{text: "cluster " + cluster + `
+resource name=db prefer=node1
+kill node=node1 daemon=cibd for=10m
+kill node=node3 daemon=cibd for=10m after=1ms
+kill node=node2 daemon=cibd after=1ms`}.play(t, 0)
+		if failure != nil {
+			t.Errorf("%s: %v", cluster, failure)
+		}
+	}
+}
+
+func TestWatchdogFencesNodeThatJoinedWithEmptyConfiguration(t *testing.T) {
+	v := variant{text: readScenario(t, "testdata/controller-dies-before-it-arms-the-watchdog.txt").String()}
+	for timing := 1; timing <= 12; timing++ {
+		if _, failure := v.play(t, timing); failure != nil {
+			t.Errorf("timing %d: %v", timing, failure)
+		}
+	}
+}
