@@ -151,7 +151,7 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	for _, a := range rep.child.allowed.list() {
 		if a.node != rep.Node {
 			a.set(-infinity, s.cause(CauseContainer, "", rep.container))
-		} else if rep.child.resourceOverThreshold(a.node) == nil {
+		} else if rep.child.resourceOverThreshold(a.node) == nil && !rep.child.has(lacksTicket) {
 			a.set(infinity, s.cause(CauseContainer, "", rep.container))
 		}
 	}

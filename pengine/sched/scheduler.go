@@ -65,6 +65,7 @@ const (
 	reloading
 	promotionAdded
 	promotionConstrained
+	lacksTicket    // the resource must not run, because a ticket is not held
 	nestingAllowed // the resource is a connection whose container may run on a remote node
 )
 

@@ -4,6 +4,7 @@
 package sched
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -39,7 +40,7 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 		return
 	}
 	t := s.c.Ticket(name)
-	x, ok := s.expandUnaryTags(e, "rsc-role")
+	x, ok := s.expandUnaryTags(s.withEnclosingClones(e), "rsc-role")
 	if !ok {
 		return
 	}
@@ -66,6 +67,30 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 	}
 	role, has := document.Lookup(x, "rsc-role")
 	s.addTicketDependency(x, r, t, optionalAttr{role, has})
+}
+
+// withEnclosingClones returns a ticket constraint that names a clone wherever e names a group or primitive
+// inside that clone. Pacemaker ignores such a constraint, unless it names a primitive that has a history, so
+// the resource can run without its ticket.
+func (s *scheduler) withEnclosingClones(e *etree.Element) *etree.Element {
+	if !s.c.IsRunByQuorate() {
+		return e
+	}
+	replace := func(x *etree.Element, attr string) {
+		id := document.Get(x, attr)
+		if id == "" || s.resource(id) != nil {
+			return
+		}
+		if inner := s.c.FindResource(id, status.MatchClone); inner != nil {
+			document.Set(x, attr, inner.Top(false).ID)
+		}
+	}
+	e = document.Clone(e)
+	replace(e, "rsc")
+	for ref := range document.All(e, "resource_ref") {
+		replace(ref, "id")
+	}
+	return e
 }
 
 func (s *scheduler) addTicketDependency(e *etree.Element, r *rsc, t *status.Ticket, spec optionalAttr) {
@@ -110,12 +135,12 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	switch {
 	case t.ticket.Granted || len(r.ActiveOn) == 0:
 		if t.role != status.RolePromoted || t.loss == lossStop {
-			r.adjustScore(nil, -infinity, why)
+			r.banForTicket(why)
 		}
 	case t.loss == lossStop, t.loss == lossDemote && t.role != status.RolePromoted:
-		r.adjustScore(nil, -infinity, why)
+		r.banForTicket(why)
 	case t.loss == lossFence && roleMatches:
-		r.adjustScore(nil, -infinity, why)
+		r.banForTicket(why)
 		if len(t.ticket.State) == 0 && r.s.c.IsRunByQuorate() {
 			return // do not fence: the ticket's state is unknown, and the ticket was not revoked
 		}
@@ -128,9 +153,22 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	}
 }
 
-// requirePromotionTickets prevents promotion if the promoted role needs a ticket that is not held.
+// banForTicket bans a primitive from all nodes. In a Quorate cluster, the ban holds in a bundle's container too.
+func (r *rsc) banForTicket(why *Cause) {
+	r.adjustScore(nil, -infinity, why)
+	if r.s.c.IsRunByQuorate() {
+		r.mark(lacksTicket)
+	}
+}
+
+// requirePromotionTickets prevents promotion if the promoted role needs a ticket that is not held. Pacemaker
+// overlooks the tickets of the bundle that contains the clone.
 func (r *rsc) requirePromotionTickets() {
-	for _, t := range r.tickets {
+	tickets := r.tickets
+	if r.parent != nil && r.s.c.IsRunByQuorate() {
+		tickets = slices.Concat(tickets, r.parent.tickets)
+	}
+	for _, t := range tickets {
 		if t.role == status.RolePromoted && !t.isHeld() {
 			r.adjustScore(nil, -infinity, r.s.cause(CauseTicket, t.ticket.ID, nil))
 		}
