@@ -111,6 +111,7 @@ func (s *scheduler) applyOrderings() {
 		s.update(v)
 	}
 	s.settleCollectiveOrders()
+	s.keepPrerequisitesOfBlocked()
 	s.dropInvalidOrderings()
 	s.breakConnectionCycles()
 	s.connectBeforeProbing()
