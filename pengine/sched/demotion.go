@@ -49,21 +49,35 @@ func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a clone's stop or demotion interrupts its instance on the node of a
-// promoted dependent resource, and that resource is to be promoted there again afterward.
+// restartsBelow reports whether the stop or demotion of a clone or bundle interrupts its instance on the
+// host of a promoted dependent resource, and that resource is to be promoted there again afterward.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
-	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || !a.rsc.isVariant(status.Clone) || n == nil {
+	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
 		return false
 	}
-	promoted := slices.ContainsFunc(dependent.findTask(taskPromote, nil, false), func(p *action) bool {
-		return p.node == n && p.is(runnable) && !p.is(optional)
-	})
-	return promoted && slices.ContainsFunc(a.rsc.children, func(instance *rsc) bool {
+	promotions := dependent.findTask(taskPromote, n, true)
+	if !slices.ContainsFunc(promotions, func(p *action) bool { return p.is(runnable) }) {
+		return false
+	}
+	required := slices.ContainsFunc(promotions, (*action).isRequired)
+	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
-		return ends && instance.soleActiveNode() == n
+		// The order itself does not require the promotion if only the resource inside a container
+		// restarts, or if the dependent resource runs in a container.
+		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
+
+// regainsRole reports whether an instance is started or promoted again on its node after the task.
+func (r *rsc) regainsRole(task string) bool {
+	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
+		return slices.ContainsFunc(p.findTask(inverse[task], p.soleActiveNode(), true), (*action).isRequired)
+	})
+}
+
+// isRequired reports whether an action has to run and is able to.
+func (a *action) isRequired() bool { return a.is(runnable) && !a.is(optional) }
 
 // losesRole reports whether the scheduled stops or demotions, depending on the task, leave no
 // complete instance of the resource started or promoted.
