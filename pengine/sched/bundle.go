@@ -276,6 +276,9 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	var hosts []*nodeScore
 	for _, rep := range primary.bundle.replicas {
 		c := rep.container
+		if c.isStranded(taskStart) {
+			continue
+		}
 		if col.score < infinity {
 			sum = sum.Add(c.v.applyColocation(dependent, c, col, false))
 			continue

@@ -128,7 +128,7 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	if col.score >= infinity {
 		var nodes []*nodeScore
 		for _, k := range primary.children {
-			if a := k.assignedTo(); a != nil && !k.hasFlagInTree(status.Blocked) {
+			if a := k.destination(); a != nil && !k.hasFlagInTree(status.Blocked) {
 				nodes = append(nodes, a)
 			}
 		}
@@ -137,7 +137,9 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	}
 	var sum score
 	for _, k := range primary.children {
-		sum = sum.Add(k.v.applyColocation(dependent, k, col, false))
+		if !k.isStranded(taskStart) {
+			sum = sum.Add(k.v.applyColocation(dependent, k, col, false))
+		}
 	}
 	return sum
 }

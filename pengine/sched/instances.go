@@ -298,7 +298,7 @@ func (r *rsc) hasRoleOn(n *node, role status.Role, current bool, attr string) bo
 		if current {
 			on = r.soleActiveNode()
 		} else {
-			on = r.assignedTo().on()
+			on = r.destination().on()
 		}
 	}
 	if on == nil {
@@ -382,12 +382,8 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	for _, k := range then.rsc.instances() {
 		f := findPairedInstance(k, first.rsc, status.RoleUnknown, current, "")
 		if f == nil {
-			if !current && rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && k.assignNode(nil, true, true) {
-				ch |= changedThen
-				k.recordUnassigned(CauseOrder, "", first.rsc)
-			}
-			if !current && rel.is(relAsymmetric) && s.c.IsRunByQuorate() {
-				k.blockAfter(first, then.task)
+			if !current {
+				ch |= k.orderWithoutPartner(first, then.task, rel)
 			}
 			continue
 		}
@@ -402,22 +398,41 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 		if order(fa, ta, rel) {
 			ch |= changedFirst | changedThen
 		}
-		ch |= k.v.updateOrdered(fa, ta, n, f.v.actionFlags(fa, n), filter, rel)
+		flags := f.v.actionFlags(fa, n)
+		if !current && rel&(relUnrunnableFirstBlocks|relAsymmetric) != 0 && !flags.is(runnable) {
+			k.notePartnerMissing(then.task, rel)
+		}
+		ch |= k.v.updateOrdered(fa, ta, n, flags, filter, rel)
 	}
 	return ch
 }
 
-// blockAfter applies an asymmetrical order to an instance that has no partner. If the other clone's
-// action cannot run anywhere, the instance keeps its present role but does not start and is not promoted.
+// orderWithoutPartner applies an interleaved order to an instance that will have no partner.
+func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) changedActions {
+	r.notePartnerMissing(task, rel)
+	if rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && r.assignNode(nil, true, true) {
+		r.recordUnassigned(CauseOrder, "", first.rsc)
+		return changedThen
+	}
+	if rel.is(relAsymmetric) && r.s.c.IsRunByQuorate() {
+		r.blockAfter(first, task)
+	}
+	return 0
+}
+
+// blockAfter applies an asymmetrical order to an instance that has no partner. The instance keeps its
+// present role, but does not start or is not promoted, depending on the task.
 func (r *rsc) blockAfter(first *action, task string) {
-	if task != taskStart && task != taskPromote || first.flagsFor(nil).is(runnable) {
+	if task != taskStart && task != taskPromote {
 		return
+	}
+	if task == taskPromote {
+		r = r.roleRsc()
 	}
 	for _, p := range r.primitives() {
 		for _, a := range p.findTask(task, nil, false) {
-			if a.is(runnable) && !a.is(optional) {
-				a.clearFlagDueTo(runnable, first)
-				a.propagate()
+			if a.isRequired() {
+				a.block(first)
 			}
 		}
 	}

@@ -251,7 +251,7 @@ func (r *rsc) promotionNode() *nodeScore {
 		if r.State(true) != status.RolePromoted {
 			return nil
 		}
-	case r.Priority < 0 || !isAvailable(to.node) ||
+	case r.Priority < 0 || !isAvailable(to.node) || !r.canBePromoted(to.node) ||
 		to.node.IsGuest() && r.s.of[to.node.Connection.Launcher].assignedTo() == nil:
 		return nil
 	}
@@ -378,7 +378,7 @@ func (r *rsc) orderPromotable() {
 func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
 	var affected []*nodeScore
 	for _, k := range primary.children {
-		to := k.assignedTo()
+		to := k.destination()
 		if to == nil || k.State(false) != c.primaryRole {
 			continue
 		}

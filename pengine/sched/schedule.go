@@ -51,10 +51,10 @@ type Result struct {
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
-	futile := futileActions{}
+	futile, stranded := futileActions{}, strandedTasks{}
 	// The loop ends because each round names other nodes, resources or actions.
 	for {
-		s, err := runStages(in, set, noMigration, futile)
+		s, err := runStages(in, set, noMigration, futile, stranded)
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +63,7 @@ func Schedule(in Input) (*Result, error) {
 			set.NoReconnect += " " + strings.Join(lost, " ")
 			continue
 		}
-		if s.updateFutileActions() {
+		if s.updateStrandedTasks() || s.updateFutileActions() {
 			continue
 		}
 		impossible := s.impossibleMigrations()
@@ -75,13 +75,15 @@ func Schedule(in Input) (*Result, error) {
 	}
 }
 
-func runStages(in Input, set status.Settings, noMigration []string, futile futileActions) (*scheduler, error) {
+func runStages(
+	in Input, set status.Settings, noMigration []string, futile futileActions, stranded strandedTasks,
+) (*scheduler, error) {
 	c, err := status.Unpack(in.CIB, set)
 	if err != nil {
 		return nil, err
 	}
 	s := newScheduler(c, in)
-	s.noMigration, s.futile = noMigration, futile
+	s.noMigration, s.futile, s.stranded = noMigration, futile, stranded
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
 		s.processIntents,

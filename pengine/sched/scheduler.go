@@ -36,6 +36,8 @@ type scheduler struct {
 	locations       []*location         // in the order in which they were unpacked
 	noMigration     []string            // IDs of the resources that an earlier round could not migrate
 	futile          futileActions
+	stranded        strandedTasks
+	missingPartners map[missingPartner]bool
 	scores          []Line
 	notes           []string
 	graph           *graph.Graph
@@ -102,14 +104,15 @@ func (r *rsc) unmark(f schedFlags)   { r.sf &^= f }
 
 func newScheduler(c *status.Cluster, in Input) *scheduler {
 	s := &scheduler{
-		in:         in,
-		c:          c,
-		nodes:      c.Nodes,
-		of:         map[*status.Resource]*rsc{},
-		singletons: map[string]*action{},
-		metas:      map[metaKey]*opMeta{},
-		placed:     make([]int, len(c.Nodes)),
-		capacity:   make([]map[string]string, len(c.Nodes)),
+		in:              in,
+		c:               c,
+		nodes:           c.Nodes,
+		of:              map[*status.Resource]*rsc{},
+		missingPartners: map[missingPartner]bool{},
+		singletons:      map[string]*action{},
+		metas:           map[metaKey]*opMeta{},
+		placed:          make([]int, len(c.Nodes)),
+		capacity:        make([]map[string]string, len(c.Nodes)),
 	}
 	for i, n := range c.Nodes {
 		s.capacity[i] = make(map[string]string, len(n.Utilization))
