@@ -74,6 +74,7 @@ type action struct {
 	needs      status.Requires
 	priority   score
 	config     *etree.Element
+	blockedBy  *action         // the action that made this one unrunnable, if that is known
 	before     []*orderingEdge // in the order of creation
 	after      []*orderingEdge
 	// runnableBefore counts this action's runnable predecessors. If minRunnable is not zero, the
@@ -123,6 +124,9 @@ func (a *action) describeAsCause(f actionFlags) string {
 func (a *action) clearFlagDueTo(f actionFlags, cause *action) {
 	if a.is(f) {
 		a.clear(f)
+		if f == runnable {
+			a.blockedBy = cause
+		}
 		if a.s.in.Trace {
 			a.s.recordClearedFlag(a, clearedFlag{flag: f, cause: cause})
 		}

@@ -221,18 +221,19 @@ func (s *scheduler) blockDependents(a *action) {
 		if c.dependentRole == status.RolePromoted {
 			task = taskPromote
 		}
-		c.dependent.blockTask(task, a.rsc)
+		c.dependent.blockTask(task, a)
 	}
 }
 
-func (r *rsc) blockTask(task string, cause *rsc) {
+func (r *rsc) blockTask(task string, cause *action) {
 	for _, a := range slices.Backward(r.actions) {
 		if a.is(runnable) && a.task == task {
 			a.clear(runnable)
+			a.blockedBy = cause
 			if r.s.in.Trace {
-				r.s.recordClearedFlag(a, clearedFlag{flag: runnable, with: cause.ID})
+				r.s.recordClearedFlag(a, clearedFlag{flag: runnable, with: cause.rsc.ID})
 			}
-			a.setReason("colocation with "+cause.ID, false)
+			a.setReason("colocation with "+cause.rsc.ID, false)
 			r.s.blockDependents(a)
 			r.s.update(a)
 		}

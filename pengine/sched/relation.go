@@ -435,6 +435,7 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *o
 		first.task == taskStop &&
 		then.is(runnable) {
 		then.clear(runnable)
+		then.blockedBy = first
 		if s.in.Trace {
 			s.recordClearedFlag(then, clearedFlag{flag: runnable, cause: first})
 		}

@@ -68,6 +68,7 @@ func Schedule(in Input) (*Result, error) {
 		}
 		impossible := s.impossibleMigrations()
 		if len(impossible) == 0 {
+			s.warnAboutStalledActions()
 			return s.result(), nil
 		}
 		// Schedule again, and this time stop and start these resources.

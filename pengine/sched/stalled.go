@@ -1,0 +1,203 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A required action can fail to run in two ways. It is left out of the graph if it is unrunnable. That is also
+// the normal result of the configuration, for example of a disabled prerequisite, so it draws a warning only if
+// the cause is a fault or an unmanaged resource. Or it is in the graph, but waits for an action that is not, or
+// for itself. That always draws a warning.
+
+// maxNamedActions limits the number of actions that one warning names.
+const maxNamedActions = 5
+
+// warnAboutStalledActions adds one warning for each cause that keeps planned actions from running.
+func (s *scheduler) warnAboutStalledActions() {
+	if !s.c.IsRunByQuorate() {
+		return
+	}
+	finder := causeFinder{waiting: s.actionsWaitingForever(), causes: map[*action]string{}}
+	var causes []string
+	stalled := map[string][]string{}
+	for _, a := range s.actions {
+		if a.is(inGraph) && !finder.waiting[a] || !a.changesService() {
+			continue
+		}
+		cause := finder.causeOf(a)
+		if cause == "" {
+			continue
+		}
+		if stalled[cause] == nil {
+			causes = append(causes, cause)
+		}
+		stalled[cause] = append(stalled[cause], a.describe())
+	}
+	for _, cause := range causes {
+		list := stalled[cause]
+		if more := len(list) - maxNamedActions; more > 0 {
+			list = append(list[:maxNamedActions], "and "+strconv.Itoa(more)+" more")
+		}
+		s.c.Warnings = append(s.c.Warnings, "planned actions are blocked because "+cause+": "+strings.Join(list, ", "))
+	}
+}
+
+// changesService reports whether an action is required, and changes the state of a managed primitive or a node.
+func (a *action) changesService() bool {
+	if a.is(optional) || a.node == nil {
+		return false
+	}
+	switch a.task {
+	case taskFence, taskShutdown:
+		return true
+	case taskStart, taskStop, taskPromote, taskDemote:
+		return a.rsc.isVariant(status.Primitive) && a.rsc.Is(status.Managed)
+	}
+	return false
+}
+
+// describe returns a phrase such as "start of db on node1".
+func (a *action) describe() string {
+	switch {
+	case a.task == taskShutdown:
+		return "shutdown of " + a.node.Name
+	case a.task == taskFence && a.meta.get("stonith_action") == "on":
+		return "unfencing of " + a.node.Name
+	case a.task == taskFence:
+		return "fencing of " + a.node.Name
+	case !a.rsc.isVariant(status.Primitive):
+		return a.key
+	case a.node == nil:
+		return a.task + " of " + a.rsc.PrintableID()
+	}
+	return a.task + " of " + a.rsc.PrintableID() + " on " + a.node.Name
+}
+
+// actionsWaitingForever returns the actions in the graph that do not run even if all others succeed.
+func (s *scheduler) actionsWaitingForever() map[*action]bool {
+	const visiting, runs, waits = 1, 2, 3
+	state := make([]uint8, len(s.actions)+1)
+	waiting := map[*action]bool{}
+	var canRun func(a *action) bool
+	canRun = func(a *action) bool {
+		if state[a.id] == 0 && a.is(inGraph) {
+			state[a.id] = visiting
+			if slices.ContainsFunc(a.before, func(in *orderingEdge) bool { return in.graph && !canRun(in.action) }) {
+				state[a.id], waiting[a] = waits, true
+			} else {
+				state[a.id] = runs
+			}
+		}
+		return state[a.id] == runs
+	}
+	for _, a := range s.actions {
+		canRun(a)
+	}
+	return waiting
+}
+
+// A causeFinder traces actions that do not run back to their causes.
+type causeFinder struct {
+	waiting map[*action]bool
+	causes  map[*action]string
+}
+
+// causeOf returns why an action does not run. It returns "" if the cause deserves no warning.
+func (f causeFinder) causeOf(a *action) string {
+	if cause, known := f.causes[a]; known {
+		return cause
+	}
+	var cause string
+	if f.waiting[a] {
+		f.causes[a] = "the orders form a cycle through the " + a.describe() // used if the search returns here
+		cause = f.causeOfWait(a)
+	} else {
+		f.causes[a] = ""
+		cause = f.causeOfOmission(a)
+	}
+	f.causes[a] = cause
+	return cause
+}
+
+func (f causeFinder) causeOfWait(a *action) string {
+	for _, in := range a.before {
+		if first := in.action; in.graph && (f.waiting[first] || !first.is(inGraph)) {
+			if cause := f.causeOf(first); cause != "" {
+				return cause
+			}
+			return "the " + first.describe() + " cannot run"
+		}
+	}
+	return ""
+}
+
+func (f causeFinder) causeOfOmission(a *action) string {
+	if cause, own := a.ownObstacle(); own {
+		return cause
+	}
+	for _, b := range a.obstacles() {
+		if cause := f.causeOf(b); cause != "" {
+			return cause
+		}
+	}
+	return ""
+}
+
+// ownObstacle reports whether an action is kept out of the graph by the state of its own resource or node. The
+// cause is empty if that state is configured or temporary, or is the loss of quorum, which the status shows anyway.
+func (a *action) ownObstacle() (cause string, found bool) {
+	r, n := a.rsc, a.node
+	if !r.isVariant(status.Primitive) {
+		return "", false
+	}
+	switch {
+	case r.Is(status.Blocked) && len(r.ActiveOn) > 0:
+		return r.PrintableID() + " is blocked on " + r.ActiveOn[0].Name, true
+	case !r.Is(status.Managed):
+		return r.PrintableID() + " is unmanaged", true
+	case n != nil && n.Unclean && a.s.c.Quorate && !a.s.isFencedInGraph(n):
+		return n.Name + " is unclean and cannot be fenced", true
+	case a.task == taskStart && r.assigned == nil && r.hasFailedEverywhere():
+		return r.PrintableID() + " has failed and has no node left to run on", true
+	}
+	return "", n == nil || a.task == taskStart && r.assigned == nil
+}
+
+func (s *scheduler) isFencedInGraph(n *node) bool {
+	f := s.fencingOf(n)
+	return f != nil && f.is(inGraph)
+}
+
+// hasFailedEverywhere reports whether an enabled resource that has failed is left without any running instance.
+func (r *rsc) hasFailedEverywhere() bool {
+	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(r.s.c.Failed, func(op *status.FailedOp) bool { return op.Rsc != nil && op.Rsc.XMLID() == r.XMLID() })
+}
+
+// obstacles returns the unrunnable actions that may have made an action unrunnable.
+func (a *action) obstacles() []*action {
+	if a.blockedBy != nil {
+		return []*action{a.blockedBy}
+	}
+	var list []*action
+	if a.rsc != nil && a.rsc.Variant != status.Primitive {
+		for _, p := range a.rsc.primitives() {
+			list = append(list, p.findTask(primitiveTask(p, instanceTask(a)), nil, false)...)
+		}
+	}
+	for _, in := range a.before {
+		if in.rel&(relUnrunnableFirstBlocks|relMinRunnable) != 0 {
+			list = append(list, in.action)
+		}
+	}
+	return slices.DeleteFunc(list, func(b *action) bool { return b.is(runnable) })
+}
