@@ -33,15 +33,15 @@ const (
 type Tool struct {
 	Name  string
 	Short string // one line, for the list of tools
-	// Dir is the directory under /usr in which "make install" puts the tool's symbolic link. If Dir
-	// is empty, the default directory for operator tools is used. If Dir is [NoLink], no link is
-	// installed.
+	// Dir is the directory under /usr in which "make install" creates the tool's symbolic link. An
+	// empty value selects the default directory for operator tools, and [NoLink] means that no link is
+	// created.
 	Dir string
-	// Computes is true if the tool runs long computations without checking its context. For such
-	// a tool, a signal such as SIGINT terminates the process immediately.
+	// The Computes flag is set if the tool runs long computations without checking its context. For
+	// such a tool, a signal such as SIGINT terminates the process immediately.
 	Computes bool
-	// Brief marks a tool that usually finishes within milliseconds on a live cluster. Such a tool
-	// must be safe to kill: it must never leave a change half applied.
+	// The Brief flag is set if the tool usually finishes within milliseconds on a live cluster. Such a
+	// tool may be killed at any time, so it must never leave a change half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int
@@ -114,9 +114,9 @@ func Report(io *IO, err error) int {
 	return int(exit.Of(err))
 }
 
-// rewriteOptionalValues rewrites grouped short options to match getopt. If an option in a group
-// has an optional value, the rest of the group becomes that value. For example, -1m3
-// becomes -1m=3.
+// rewriteOptionalValues rewrites groups of short options so that pflag parses them as getopt would.
+// With getopt, an option that has an optional value takes the rest of the group as its value. For
+// example, -1m3 is rewritten to -1m=3.
 func rewriteOptionalValues(fs *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, arg := range args {

@@ -129,7 +129,8 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	}
 }
 
-// Maintenance mode must stay on if it was on before the migration, or if it is still needed.
+// Maintenance mode must stay on after a migration in two cases: it was already on before, or the new
+// stack's probes did not find a service.
 func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
 	m := &machine{stack: stackPacemaker, cib: sample, dies: true}
 	if _, err := m.adopt(t, stackPacemaker, stackQuorate); !errors.Is(err, errMaintenanceKept) || !strings.Contains(m.cib, frozen) {

@@ -39,7 +39,7 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// remainingNodes returns the nodes that will still be unmigrated when this command finishes.
+// remainingNodes returns the nodes that are neither migrated already nor selected for this run.
 func (j *job) remainingNodes() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {
@@ -115,8 +115,8 @@ func (j *job) enableMaintenance(ctx context.Context, node string) error {
 }
 
 // awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk.
-// Without that setting, stopping the stack would stop the services. Also, the first node
-// to start the new stack would fence the nodes that have not started it yet.
+// The setting prevents two problems. The old stack would stop the services when it shuts down. The
+// first node to start the new stack would fence the nodes that have not started it yet.
 func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
 	return retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)

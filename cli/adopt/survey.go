@@ -31,8 +31,8 @@ const (
 
 const (
 	cibFile = "/var/lib/pacemaker/cib/cib.xml"
-	// recordFile holds the CIB from before the migration, including its status. It exists on the
-	// nodes only while a migration is in progress.
+	// recordFile is the path of a saved copy of the CIB from before the migration, including the
+	// status section. The file exists on the nodes only while a migration is in progress.
 	recordFile = "/var/lib/pacemaker/adopt.xml"
 )
 

@@ -113,13 +113,13 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 	return t.class.Run(ctx, req)
 }
 
-// findDuplicate returns the ID of a running cluster resource that the agent test could interfere
-// with, or "". A resource is a duplicate if it uses the agent under test and shares one of these
-// with the test: its name, all its parameters, or the value of a unique parameter.
+// findDuplicate looks for a running cluster resource that the agent test could interfere with, and
+// returns its ID or "". Such a resource uses the agent under test. It also has the same name as the
+// test resource, or the same parameters, or the same value for a parameter that must be unique.
 func (t *testRun) findDuplicate(ctx context.Context) string {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {
-		return "" // no cluster is running on this machine
+		return "" // the CIB cannot be read, usually because no cluster runs on this machine
 	}
 	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 	if err != nil {

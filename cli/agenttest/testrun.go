@@ -61,8 +61,8 @@ func (t *testRun) runSteps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// runIfAdvertised runs step s and then the follow-up steps. If the agent's metadata does not list
-// the action of s, all of the steps are skipped.
+// runIfAdvertised runs step s and then the follow-up steps, and reports whether all passed. If the
+// agent's metadata does not list the action of s, it skips all of the steps and returns true.
 func (t *testRun) runIfAdvertised(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.printLine("skip", s.String(), "the agent does not support this action")
@@ -125,9 +125,9 @@ func (t *testRun) printLine(word, what, text string) {
 	t.io.Printf("%-4s  %-26s  %s\n", word, what, text)
 }
 
-// forceTimeout tries to make an agent action time out, and reports whether it succeeded. The first
-// attempt gets half the time that the action took earlier. Each time the action still finishes,
-// forceTimeout calls undo and retries with half the previous timeout.
+// forceTimeout runs an agent action with shorter and shorter timeouts until the action times out, and
+// reports whether it did. The first timeout is half the time that the action took earlier. After each
+// attempt that finishes in time, forceTimeout calls the undo function and halves the timeout.
 func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	what := s.action + " that times out"
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {

@@ -18,9 +18,8 @@ func Tools() []cli.Tool {
 	}
 }
 
-// ocf runs a built-in agent and returns the agent's exit code. Wrapper scripts in the
-// agent directories call it. It is also the interpreter for files that start with
-// "#!/usr/sbin/quorate ocf".
+// ocf runs a built-in agent and returns the agent's exit code. It is reached through the wrapper
+// scripts in the agent directories, and through files that start with "#!/usr/sbin/quorate ocf".
 func ocf(ctx context.Context, io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("usage: quorate ocf NAME ACTION; NAME is one of %s\n", strings.Join(shipped.Names(), ", "))

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// runDiscardedCommand runs the subcommands for discarded configurations. When partitions
-// merge, one partition's configuration replaces the others. A node saves its replaced
-// configuration as "discarded".
+// runDiscardedCommand runs the subcommands that list, restore and dismiss discarded configurations. A
+// configuration is discarded when partitions merge and another partition's configuration replaces it.
+// The node saves a copy of the configuration that it discards.
 func (c *invocation) runDiscardedCommand(ctx context.Context, command string, args []string) error {
 	list, err := disk.ListDiscarded(c.io.Paths.CIBDir())
 	if err != nil {

@@ -175,7 +175,7 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 		}
 		res, err := store.Do(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: "quorate"})
 		if ce, ok := errors.AsType[*cib.Error](err); ok && ce.Code == cib.CodeOld && try < maxTries {
-			continue // another write came first, so try again
+			continue // another client changed the CIB first, so compute the undo again
 		}
 		if err != nil {
 			return cibsource.Failed("quorate cib: undo", err)
@@ -186,9 +186,9 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 	}
 }
 
-// undoPatchset returns the patchset that undoes a change, or nil if there is nothing to undo.
-// The patchset applies only to the current version of the CIB. It has no target version,
-// so the cluster assigns the next version.
+// undoPatchset returns the patchset that undoes a change, or nil if there is nothing to undo. The
+// patchset is valid only for the current version of the CIB. It does not specify the resulting
+// version, which the cluster assigns.
 func (c *invocation) undoPatchset(now *etree.Element, version cib.Version) (*etree.Element, error) {
 	before, after, err := history.Around(now, c.changes(), version)
 	if err != nil {

@@ -32,8 +32,8 @@ const (
 type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`
-	// Whole is true if the update lists all secrets. The receiver must then delete any
-	// secret that is missing from the Set field.
+	// Whole is true if the Set field lists all of the sender's secrets. The receiver must then delete
+	// any other secrets that it has.
 	Whole bool `json:"whole,omitempty"`
 }
 

@@ -58,7 +58,7 @@ func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// argumentCounts holds the minimum and maximum number of arguments of each command.
+// argumentCounts maps each command to the minimum and maximum number of arguments that it accepts.
 var argumentCounts = map[string][2]int{
 	"set": {2, 3}, "get": {2, 2}, "check": {2, 2}, "stash": {2, 2}, "unstash": {2, 2}, "delete": {2, 2}, "sync": {0, 0},
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A busyStore applies other clients' writes just before the patchsets that it receives, one for each.
+// A busyStore simulates concurrent writers. Each time it receives a patchset, it first applies the
+// next queued write from another client.
 type busyStore struct {
 	cib.Store
 	others chan cib.Request
@@ -26,7 +27,8 @@ func (s *busyStore) Do(ctx context.Context, req cib.Request) (cib.Result, error)
 	return s.Store.Do(ctx, req)
 }
 
-// Another client's change is acknowledged between a command's query and its patchset.
+// Each command reads the CIB and then sends a patchset. Another client changes the CIB in between, and
+// that change must survive.
 func TestCommandsKeepConcurrentChanges(t *testing.T) {
 	const config = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="p" name="priority" value="1"/></meta_attributes></primitive></resources>` +

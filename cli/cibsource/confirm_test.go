@@ -25,10 +25,13 @@ func (s *countingStore) Do(ctx context.Context, req cib.Request) (cib.Result, er
 	return res, err
 }
 
-// The CIB may already have a change that was made without quorum, or that no disk has yet. Only an
-// acknowledged write protects such a change, so a command that finds nothing to change must send
-// one. A command that only reads must not, because its node's configuration would outrank others.
-func TestOnlyEditingCommandsConfirmUnchangedConfiguration(t *testing.T) {
+// An editing command must send a write even if the CIB already has the requested value. That value may
+// have been written without quorum or may not be on disk yet, and only an acknowledged write makes it
+// safe.
+//
+// A read-only command must not send a write. The write would make this node's possibly outdated
+// configuration win over those of the other nodes.
+func TestNoOpEditsSendEmptyWriteButQueriesDoNot(t *testing.T) {
 	const (
 		config = `<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">` +
 			`<nvpair id="o" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>` +

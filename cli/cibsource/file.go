@@ -140,7 +140,8 @@ func (f *file) Watch(context.Context) (cib.Watch, error) {
 	return &fileWatch{first: &cib.Change{Version: operation.VersionOf(f.root), Snapshot: document.Format(seen)}}, nil
 }
 
-// SetAttr implements cib.Store. Updates to a file are never dampened.
+// SetAttr implements cib.Store. It writes the attribute to the file immediately and ignores any
+// dampening delay.
 func (f *file) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	up.Dampen = 0
 	f.mu.Lock()

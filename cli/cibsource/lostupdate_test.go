@@ -13,7 +13,8 @@ import (
 
 func isWrite(req cib.Request) bool { return req.Op != cib.OpQuery && req.Op != cib.OpSync }
 
-// An overtakenStore applies another client's write just before the first write that it receives.
+// An overtakenStore simulates one concurrent writer. When it receives its first write, it applies
+// another client's write first.
 type overtakenStore struct {
 	cib.Store
 	other chan cib.Request
@@ -30,7 +31,7 @@ func (s *overtakenStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 
 // Another client changes the same element between a command's query and its write. Both changes
 // are acknowledged, so the CIB must have both.
-func TestCommandsKeepConcurrentChangeOfSameElement(t *testing.T) {
+func TestCommandsPreserveConcurrentEditsToTheSameElement(t *testing.T) {
 	const (
 		config = `<configuration><resources><primitive id="db" class="lsb" type="x" description="old"/></resources>` +
 			`<fencing-topology><fencing-level id="l" target="node1" index="1" devices="pdu1"/></fencing-topology></configuration>`
@@ -63,7 +64,8 @@ func (s restrictedStore) Do(ctx context.Context, req cib.Request) (cib.Result, e
 	return s.Store.Do(ctx, req)
 }
 
-// A user who may read only one resource does not see the version numbers in the document.
+// ACLs limit the user in this test to one resource, which also hides the CIB's version numbers. The
+// user must still be able to edit that resource.
 func TestRestrictedUserCanEditElement(t *testing.T) {
 	store := restrictedStore{storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
 		`<nvpair id="a" name="enable-acl" value="true"/></cluster_property_set></crm_config>`+

@@ -34,7 +34,7 @@ type startingDaemon struct {
 	cib.Store
 	outdated cib.Store
 	synced   atomic.Bool
-	failures atomic.Int32 // how many more requests fail because a merge replaces the copy
+	failures atomic.Int32 // the number of upcoming requests that fail as if a partition merge interrupted them
 }
 
 func (d *startingDaemon) As(acl.User) cib.Store { return d }
@@ -98,9 +98,9 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 	return out.String(), code
 }
 
-// A command that succeeds must have had its effect on the cluster's CIB, even if the local copy was
-// outdated when the command started.
-func TestCommandsDoNotRelyOnOutdatedCopy(t *testing.T) {
+// In these cases, the local copy of the CIB is outdated when the command starts. If the command
+// reports success, the cluster's CIB must contain the requested change.
+func TestCommandsTakeEffectEvenIfLocalCIBIsOutdated(t *testing.T) {
 	config := func(inner string) string { return "<configuration>" + inner + "</configuration>" }
 	pair := func(id, name, value string) string {
 		return `<nvpair id="` + id + `" name="` + name + `" value="` + value + `"/>`
@@ -151,8 +151,9 @@ func TestCommandsDoNotRelyOnOutdatedCopy(t *testing.T) {
 	}
 }
 
-// Without --force, crm_ticket must not delete a granted ticket, whatever the local copy says.
-func TestCleanupOnOutdatedCopyKeepsGrantedTicket(t *testing.T) {
+// Without --force, crm_ticket must not delete a granted ticket, even if the outdated local copy of the
+// CIB shows the ticket as not granted.
+func TestTicketCleanupKeepsGrantedTicketEvenIfLocalCIBIsOutdated(t *testing.T) {
 	d := &startingDaemon{
 		Store:    storeWith(t, `<status><tickets><ticket_state id="main" granted="true"/></tickets></status>`),
 		outdated: storeWith(t, `<status><tickets><ticket_state id="main" granted="false"/></tickets></status>`),
@@ -162,8 +163,8 @@ func TestCleanupOnOutdatedCopyKeepsGrantedTicket(t *testing.T) {
 	}
 }
 
-// Commands that only read must work while the daemon cannot reach the other nodes.
-func TestReadingCommandsDoNotWaitForOtherNodes(t *testing.T) {
+// Read-only commands must work even while the CIB daemon cannot reach the other nodes.
+func TestReadOnlyCommandsDoNotWaitForOtherNodes(t *testing.T) {
 	for _, line := range []string{"crm configure show", "crm_resource --list-raw", "crm_ticket --info"} {
 		d := &startingDaemon{Store: storeWith(t, ""), outdated: storeWith(t, "")}
 		if out, _ := runOn(t, d, line, ""); d.synced.Load() {
@@ -172,8 +173,9 @@ func TestReadingCommandsDoNotWaitForOtherNodes(t *testing.T) {
 	}
 }
 
-// A merge fails the requests that wait for it. A command outlasts one merge, and otherwise says that it changed nothing.
-func TestCommandWaitsThroughMerge(t *testing.T) {
+// When partitions merge, the CIB requests that are in progress fail. A command retries once. If the
+// retry fails too, the command must report that nothing was changed.
+func TestCommandRetriesOnceAfterPartitionMerge(t *testing.T) {
 	const node = `<configuration><nodes><node id="1" uname="node1"/></nodes></configuration>`
 	for failures, want := range map[int32]string{1: "standby node node1", 2: "Nothing was changed"} {
 		d := &startingDaemon{Store: storeWith(t, node), outdated: storeWith(t, node)}

@@ -36,7 +36,7 @@ func TestOverwriteTouchesNoOtherFile(t *testing.T) {
 
 // The test needs a directory that is not writable. It uses /proc/self/fd, where not even
 // root can create a file.
-func TestOverwriteWorksInAReadOnlyDirectory(t *testing.T) {
+func TestOverwriteWorksInReadOnlyDirectory(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "cib.xml"))
 	if err != nil {
 		t.Fatal(err)

@@ -46,8 +46,8 @@ func Administrator() bool {
 	return err == nil && u.Username == ipc.UserName
 }
 
-// Real returns a copy of io that ignores CIB_shadow. A tool that uses it sees the cluster, or the
-// file that CIB_file names.
+// Real returns a copy of the tool's environment in which CIB_shadow is unset. With that copy, a tool
+// works on the live cluster, or on the file that CIB_file names.
 func Real(io *cli.IO) *cli.IO {
 	real := *io
 	real.Env = func(name string) string {

@@ -14,25 +14,28 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// Sync waits until the copy of the CIB that a store reads has every acknowledged write. A query
-// alone may return an outdated copy, for example while the cluster starts. A command must therefore
-// call Sync before a query from which it computes a change. If it concludes that none is needed, it
-// must also call [Confirm].
+// Sync waits until the local copy of the CIB contains every write that the cluster has acknowledged.
+// Without Sync, a query may return an outdated copy, for example while the cluster starts.
+//
+// A command that computes a change from the CIB must call Sync before it reads the CIB. If the command
+// then finds that nothing needs to change, it must also call [Confirm].
 func Sync(ctx context.Context, store cib.Store, client string) error {
 	req := cib.Request{Op: cib.OpSync, Client: client}
 	_, err := store.Do(ctx, req)
 	if _, answered := errors.AsType[*cib.Error](err); answered && cib.OutcomeOf(err) == cib.OutcomeOpen {
-		_, err = store.Do(ctx, req) // a request fails if the copy is replaced while it waits
+		_, err = store.Do(ctx, req) // retry once, because a partition merge fails any request in progress
 	}
 	if e, ok := errors.AsType[*cib.Error](err); ok && (e.What == cib.OutcomeOpen || e.What == cib.OutcomeMade) {
-		// The daemon's message is about a change, and none has been made.
+		// Replace the daemon's message. It speaks of a change that may have been applied, but Sync
+		// does not change anything.
 		return &cib.Error{Code: e.Code, Op: e.Op, What: cib.OutcomeLater, Msg: "Nothing was changed, because this node's CIB " +
 			"may be outdated or could not be stored: check that cibd runs on all nodes, and see crm_mon for failing disks"}
 	}
 	return err
 }
 
-// ReadLatest returns the whole document, with every acknowledged write. See [Sync].
+// ReadLatest returns the whole CIB, including every write that the cluster has acknowledged. See
+// [Sync].
 func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
 	if err := Sync(ctx, store, client); err != nil {
 		return nil, err
@@ -40,10 +43,12 @@ func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Ele
 	return Read(ctx, store)
 }
 
-// Confirm sends a configuration write that changes nothing. A command calls it before it reports
-// success without having written anything. The state that the command has found may have been written
-// without quorum, and only an acknowledged write protects it in a merge. [Sync] cannot do that,
-// because merely reading an outdated CIB would then make it outrank the other nodes' writes.
+// Confirm sends an empty configuration change and waits for the cluster to acknowledge it. A command
+// calls Confirm if the CIB already has the requested state. That state may have been written without
+// quorum, and could be lost in a partition merge unless an acknowledged write follows it.
+//
+// [Sync] does not send this write, because read-only commands use Sync too. Merely reading an outdated
+// CIB would then make that CIB win over the other nodes' changes.
 func Confirm(ctx context.Context, store cib.Store, client string) error {
 	return sendPatch(ctx, store, client, emptyPatch())
 }
@@ -51,10 +56,12 @@ func Confirm(ctx context.Context, store cib.Store, client string) error {
 // editTries limits how often [Edit] starts over because of concurrent changes.
 const editTries = 20
 
-// Edit lets a callback change the configuration in a copy of the latest CIB, and writes the
-// difference, even if there is none (see [Confirm]). If another client changes the configuration
-// first, Edit starts over, so that it never overwrites that change. It returns the callback's error
-// as it is.
+// Edit changes the configuration. It passes a copy of the latest CIB to the callback, and writes the
+// changes that the callback makes. It sends a write even if there are no changes; see [Confirm] for
+// the reason.
+//
+// If another client changes the configuration in the meantime, Edit starts over instead of overwriting
+// that change. An error from the callback is returned unchanged.
 func Edit(ctx context.Context, store cib.Store, client string, edit func(root *etree.Element) error) error {
 	for try := 1; ; try++ {
 		root, err := readWithVersion(ctx, store, client)
@@ -77,8 +84,8 @@ func Edit(ctx context.Context, store cib.Store, client string, edit func(root *e
 	}
 }
 
-// readWithVersion is like [ReadLatest], but the document has its version numbers even if ACLs hide
-// the attributes of its root.
+// readWithVersion is like [ReadLatest], but always sets the version numbers on the root element. ACLs
+// may hide those attributes from the user, so it takes them from the query's result.
 func readWithVersion(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
 	if err := Sync(ctx, store, client); err != nil {
 		return nil, err

@@ -32,9 +32,9 @@ var accessNames = [3]struct{ word, banner, colour string }{
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// checkShowAccess validates the options for --show-access. ACLs may hide parts of the CIB from the
-// caller, so the permissions shown could be wrong. A caller who is subject to ACLs must therefore
-// pass --force.
+// checkShowAccess validates the options for --show-access. A caller who is restricted by ACLs must
+// also pass --force. Such a caller may see only part of the CIB, so the permissions shown could be
+// wrong.
 func (f *adminFlags) checkShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":

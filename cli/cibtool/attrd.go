@@ -174,9 +174,9 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// queryAttribute queries the attribute on the named node. If no node is named and the
-// caller is a resource agent, it queries the node that the agent acts for. Otherwise it
-// queries all nodes.
+// queryAttribute returns the values of the attribute on the node given on the command line. If a
+// resource agent calls the tool without a node, the default is the node that the agent acts for. For
+// other callers, the default is all nodes.
 func (f *attrdFlags) queryAttribute(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {

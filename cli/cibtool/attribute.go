@@ -177,7 +177,8 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return operationError("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
-	// An update takes the ID of its nvpair from the local copy, and a pattern is matched against it.
+	// Bring the local copy of the CIB up to date, because the change depends on it. An update looks up
+	// the ID of its nvpair in that copy, and a deletion by pattern looks up the matching names.
 	if f.scope != "status" && (f.isUpdate() || f.remove && f.pattern != "") {
 		if err := cibsource.Sync(ctx, store, "crm_attribute"); err != nil {
 			return operationError("crm_attribute", err)
@@ -284,7 +285,8 @@ func (f *attrFlags) place(ctx context.Context, io *cli.IO, root *etree.Element) 
 	return p, nil
 }
 
-// match returns the nvpair elements at one place in the CIB whose names match --name or --pattern.
+// match returns the nvpair elements whose names match --name or --pattern. It searches only the given
+// part of the CIB, such as one node's attributes.
 func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Element, error) {
 	if f.pattern == "" {
 		return attrs.Find(root, place), nil
@@ -375,7 +377,8 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	return nil
 }
 
-// confirm ends a change whose pattern matches nothing. See [cibsource.Confirm].
+// confirm sends an empty write when --pattern matches no attribute and there is nothing else to write.
+// [cibsource.Confirm] explains why. Transient attributes do not need this write.
 func (f *attrFlags) confirm(ctx context.Context, store cib.Store) error {
 	if f.scope == "status" {
 		return nil
@@ -453,7 +456,8 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		if err := f.checkUnambiguous(pairs); err != nil {
 			return err
 		}
-		return remove(place, pairs...) // even if nothing matches, because the local copy may be outdated
+		// Always send the deletion, because an outdated local copy may lack the attribute.
+		return remove(place, pairs...)
 	}
 	if len(pairs) == 0 {
 		return f.confirm(ctx, store)

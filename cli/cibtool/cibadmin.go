@@ -32,7 +32,7 @@ type adminFlags struct {
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
 	// noBroadcast is set by --no-bcast, which asks that a change not be sent to the other nodes.
 	noBroadcast bool
-	// If quiet is true, a digest is printed without its label.
+	// quiet makes cibadmin print a digest without the label that normally precedes it.
 	quiet                                        bool
 	timeout, verbose                             int
 	user, text, file, scope, xpath, node, access string
@@ -168,7 +168,7 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 		NodePath: f.nodePath, Score: f.score, Force: f.force, User: f.user, Client: "cibadmin",
 	}
 	if f.access != "" {
-		req.User = "" // evaluating another user's permissions requires the whole document
+		req.User = "" // query as the caller, because showing the user's permissions needs the whole CIB
 	}
 	return f.send(ctx, io, req)
 }

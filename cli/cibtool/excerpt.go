@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// fetchCIB returns as much of the CIB as the command needs, and the place where the attribute is
-// stored. Agents call crm_attribute on every monitor, so fetchCIB avoids fetching the whole
-// document if possible.
+// fetchCIB reads the CIB for crm_attribute, and also returns where in the CIB the attribute is stored.
+// If possible, it reads only the part that the command needs, because agents call crm_attribute on
+// every monitor.
 func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
 	if root, place, ok := f.fetchPartialCIB(ctx, io, store); ok {
 		return root, place, nil

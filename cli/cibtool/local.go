@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// attributeNode resolves the node name on a tool's command line. The names "", "auto" and
-// "localhost" are resolved from the environment of the calling resource agent. They normally mean
-// the node on which the resource runs. If container-attribute-target is "host", they mean the host
-// of the resource's bundle. An empty result means the local node.
+// attributeNode returns the node that a name on the command line stands for, or "" for the local node.
+// The names "", "auto" and "localhost" stand for the node on which the calling agent's resource runs,
+// according to the agent's environment. If the resource is in a bundle and has
+// container-attribute-target=host, they stand for the bundle's host instead.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":

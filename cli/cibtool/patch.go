@@ -22,7 +22,7 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
 	}
-	if !onlyChangesNodeStates(diff) { // status changes must work while a disk is full
+	if !onlyChangesNodeStates(diff) { // Sync fails if a disk is full, and changes to node states must still work then
 		if err := cibsource.Sync(ctx, store, "cibadmin"); err != nil {
 			return nil, err
 		}
@@ -46,7 +46,8 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	return document.Compact(own), nil
 }
 
-// onlyChangesNodeStates reports whether a patchset is confined to the states of nodes.
+// onlyChangesNodeStates reports whether all changes in a patchset are to node_state elements of the
+// status section.
 func onlyChangesNodeStates(diff *etree.Element) bool {
 	for change := range document.Children(diff, "change") {
 		if !strings.HasPrefix(document.Get(change, "path"), "/cib/status/node_state") {

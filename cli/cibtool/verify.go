@@ -177,11 +177,11 @@ func (f *verifyFlags) semanticProblems(root *etree.Element, lines document.Lines
 	return problems, hints
 }
 
-// likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify
-// accepts such settings, so they do not affect the exit code.
+// likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify accepts
+// such settings, so they do not affect the exit code.
 //
-// With -p, -VVV or XML output, only clear mistakes are listed. Cluster shells pass those options
-// when they check a change, and they treat every line of output as a problem.
+// Cluster shells treat every line of output as a problem. They call crm_verify with -p, -VVV or XML
+// output, so with those options the list omits any setting that could be deliberate.
 func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
@@ -197,8 +197,8 @@ func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etre
 	return notes
 }
 
-// ineffectiveSettings returns a notice for each setting that will not have the expected effect,
-// unless the setting is already listed in problems. The notices do not affect the exit code,
+// ineffectiveSettings returns a notice for each setting that will not have the expected effect. It
+// skips settings that have already been reported as problems. The notices do not affect the exit code,
 // because Pacemaker's crm_verify accepts such settings.
 func ineffectiveSettings(root *etree.Element, problems []string) []string {
 	var notes []string

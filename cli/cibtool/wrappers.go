@@ -81,7 +81,8 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 		if err := run(io, "--delete", "--lifetime", lifetime); err != nil || f.lifetime != "" {
 			return err
 		}
-		return run(io, "--delete", "--lifetime", "reboot") // a transient value would keep the node in standby
+		// Delete the transient value too, or the node would stay in standby.
+		return run(io, "--delete", "--lifetime", "reboot")
 	}
 	quiet := []string{"--query"}
 	if f.quiet {

@@ -107,9 +107,9 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// "quorate convert" turns each of heartbeat's ping nodes into a ping resource, and stores
-		// the ping node's name as the description. The resource reports its result in a node
-		// attribute whose name is the resource ID.
+		// Find heartbeat's ping nodes. "quorate convert" turned each one into a ping resource whose
+		// description is the ping node's name. The resource stores its result in a node attribute that
+		// is named after the resource's ID.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {
@@ -134,7 +134,7 @@ func (c *cluster) describe(ctx context.Context, question, node, detail string) e
 	case "nodetype":
 		c.io.Printf("%s\n", p.kind)
 	case "nodeweight":
-		c.io.Printf("100\n") // ha.cf cannot set any other weight
+		c.io.Printf("100\n") // heartbeat's default node weight, which ha.cf cannot change
 	case "clientstatus":
 		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(c.Nodes)
 		c.io.Printf("%s\n", ifElse(builtIn && p.state == "active", "online", "offline"))

@@ -25,8 +25,8 @@ import (
 
 const (
 	clusvcadmShort = "enable, disable and move services, as under rgmanager"
-	// moveTimeout limits the wait for a service to move. It exceeds the sum of the stop
-	// and start timeouts that quorate convert gives a service.
+	// moveTimeout limits the wait for a service to move. A move is a stop followed by a start, so the
+	// limit is longer than the two timeouts that "quorate convert" sets for those operations.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
 	// giveUpAfter is how long clusvcadm waits for an idle cluster to act on a command. After that
@@ -140,7 +140,8 @@ func (o *adminCommand) execute(ctx context.Context, s *status.Resource) error {
 }
 
 func (o *adminCommand) enable(ctx context.Context, s *status.Resource) error {
-	// Enabling a service that is already running must not move it back to its preferred node.
+	// If the service is already running and the user named no node, keep the current node preference.
+	// Clearing it could move the service.
 	if o.member != "" || owner(s) == "" {
 		if err := o.preferNode(ctx, o.member); err != nil {
 			return err

@@ -27,7 +27,7 @@ func handOverTool(name, short string, give bool) cli.Tool {
 			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
 				return errors.New("usage: " + cmd.Use)
 			}
-			if which == "failback" { // return services to their preferred nodes, whichever node runs the command
+			if which == "failback" { // "failback" selects the services that must move to reach their preferred nodes
 				which = ifElse(give, "foreign", "local")
 			}
 			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
@@ -61,8 +61,9 @@ func (v view) preferredNodes() map[string]string {
 	return homes
 }
 
-// handOverUpdates returns the node attribute updates for hb_standby (give is true) or hb_takeover
-// (give is false). The first argument selects the services to move: "all", "local" or "foreign".
+// handOverUpdates returns the node attribute updates that move services between nodes. The first
+// argument selects the services: "all", "local" or "foreign". The second argument is true for
+// hb_standby, which moves them off this node, and false for hb_takeover, which moves them here.
 func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {

@@ -29,9 +29,9 @@ import (
 // cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// checksumFile returns a file with the checksums of the source files that were converted. Only root
-// may read the file, because a checksum could be used to brute-force the secret in heartbeat's
-// authkeys.
+// checksumFile returns a file that lists the checksums of the old stack's configuration files. Only
+// root may read it, because the checksum of heartbeat's authkeys could be used to brute-force the
+// secret.
 func (c *conversion) checksumFile() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -93,8 +93,8 @@ func (c *conversion) checkInstallable(p *plan.Plan) error {
 	if p.Obstacle != "" {
 		return errors.New(p.Obstacle)
 	}
-	// A conversion at startup must not generate a random key. If each node generated its
-	// own key, the nodes could not communicate, and each node would run all services.
+	// With --at-start, every node runs the conversion on its own, so refuse to generate a random key.
+	// Nodes with different keys could not communicate, and each node would run all services.
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
 		return fmt.Errorf("cannot derive an authkey, because the files to convert contain no secret: "+
 			"run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
@@ -104,12 +104,12 @@ func (c *conversion) checkInstallable(p *plan.Plan) error {
 
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
-	// Choose the version of the new CIB. A first conversion gets a low version, so that it
-	// does not override a running cluster. A conversion that replaces a CIB gets a higher
-	// admin_epoch, so that it overrides the other nodes' copies.
+	// Choose the version of the new CIB. If this node has no CIB yet, keep the low initial version, so
+	// that a running cluster's CIB wins when the node joins. If the conversion replaces a CIB,
+	// increase admin_epoch, so that the new CIB wins over the other nodes' copies.
 	//
-	// With --at-start, ignore an existing CIB that has no resources. Such a CIB only shows that the
-	// daemons once started before the node was configured.
+	// With --at-start, a CIB without resources is treated as no CIB. The daemons create such a CIB if
+	// they start before the node is configured.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)
@@ -182,8 +182,9 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp saves the files that the converted configuration will replace. If the cluster is running,
-// the caller passes the live CIB to save. Otherwise backUp saves the CIB file and its change logs.
+// backUp saves the files that the converted configuration will replace. If the cluster is running, the
+// caller passes the live CIB, and that document is saved. If the argument is nil, the CIB file and its
+// change logs are saved instead.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {

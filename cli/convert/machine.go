@@ -33,7 +33,8 @@ func inspectMachine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
 	known := map[string][]netip.Addr{} // cached, so that an unreachable name server delays each name only once
 	in.Resolve = func(name string) []netip.Addr {
 		if _, asked := known[name]; !asked {
-			known[name], _ = m.Resolve(name) // the conversion reports names without an address
+			// Ignore the error; the conversion itself reports any name that has no address.
+			known[name], _ = m.Resolve(name)
 			for i, a := range known[name] {
 				known[name][i] = a.Unmap()
 			}
@@ -70,7 +71,8 @@ func Devices() (map[string][]netip.Prefix, error) {
 // managers ran at once, each would start every service.
 func (c *conversion) checkOldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
-		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // if the file is missing, Atoi fails below
+		// A missing file gives empty text, which is skipped below.
+		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid"))
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			continue

@@ -63,7 +63,7 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
-	// For -R and -k, print a message before contacting the daemon.
+	// Announce a reload (-R) or a node kill (-k) before contacting the daemon.
 	switch action {
 	case "R":
 		io.Printf("Reloading corosync.conf...\n")
@@ -237,8 +237,8 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		for r := range strings.Lines(reasons) {
 			c.io.Printf("ERROR from reload: %s - see syslog for more information\n", strings.TrimSpace(r))
 		}
-		// Repeat the first reason on standard error. corosync's tool prints the reasons
-		// only to standard output, which crmsh discards.
+		// Repeat the first reason on standard error, so that crmsh users see it. Like corosync's tool,
+		// this tool prints the reasons to standard output, which crmsh discards.
 		first, _, _ := strings.Cut(reasons, "\n")
 		c.io.Errorf("Nothing was changed on any node: fix corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
 		return exitError

@@ -432,8 +432,8 @@ func forwardChanges(ctx context.Context, w messaging.CmapWatch, changes chan<- [
 	}
 }
 
-// load applies the cmap changes listed in a file, one per line. Like corosync's tool, it
-// fails only if a line is incomplete.
+// load applies the cmap changes listed in a file, one per line. As in corosync's tool, only an
+// incomplete line causes a nonzero exit code. Other errors are just printed.
 func (c *cmapctl) load(ctx context.Context, path string) int {
 	b, err := c.readFile(path)
 	if err != nil {

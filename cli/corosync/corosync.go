@@ -73,9 +73,9 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	return exitOK
 }
 
-// Obstacle checks whether a problem in this node's files prevents the node from joining a
-// cluster. It returns a description of the problem and its fix. It returns "" if there is
-// no such problem or if the user may not read the files.
+// Obstacle explains why this node cannot join a cluster, if the cause is a file such as corosync.conf
+// or the cluster key. The text describes the problem and its fix. It is empty if the files are valid
+// or if the user may not read them.
 func Obstacle(ctx context.Context, io *cli.IO) string {
 	file := io.Paths.CorosyncConf()
 	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {

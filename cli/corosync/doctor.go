@@ -73,8 +73,8 @@ func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longestDelay compares the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It returns the start
-// of the key that has the longest delay, such as "PREFIX1.", and that delay.
+// longestDelay finds the longest delay among the cmap keys PREFIX0.delay, PREFIX1.delay and so on. It
+// returns that key without the final "delay", such as "PREFIX1.", and the key's value.
 func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
@@ -111,8 +111,8 @@ func tokenAdvice(k cmapKeys) string {
 		p("  The timeout is sufficient: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
 		return b.String()
 	}
-	// totem.token is the token timeout for a cluster of two nodes. The effective timeout
-	// grows with each additional node.
+	// Work out which value of totem.token to recommend. That setting is the timeout for two nodes, and
+	// each further node adds to the effective timeout.
 	file := k.millis("totem.token")
 	if file == 0 {
 		file = conf.DefaultToken

@@ -189,7 +189,7 @@ func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 }
 
 // In this test, ssh and scp are scripts that log their arguments.
-func TestCertificateQuickStartUsesPrivateDirectories(t *testing.T) {
+func TestCertutilQuickStartKeepsFilesInPrivateDirectories(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	for name, text := range map[string]string{
@@ -210,7 +210,7 @@ func TestCertificateQuickStartUsesPrivateDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(got)), "\n")
-	slices.Sort(lines[len(lines)-3:]) // the directories are removed in any order
+	slices.Sort(lines[len(lines)-3:]) // sort the last three commands, which remove the directories in no fixed order
 	const nodeDir, serverDir = cert.NodeDir, cert.ServerDir
 	want := []string{
 		"ssh root@arbiter mktemp -d", "ssh root@one mktemp -d", "ssh root@two mktemp -d",

@@ -69,9 +69,9 @@ func (q *quickStart) runSteps(ctx context.Context, server, first string, others 
 	if err := q.runRemote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
 		return err
 	}
-	// Copy the signed certificate to a file with a fixed name before transferring it. Its
-	// original file name contains the cluster name. That name is unsafe to transfer,
-	// because some copy programs pass file names to a shell.
+	// Give the signed certificate a fixed file name before transferring it. The original name contains
+	// the cluster name, which may include shell metacharacters, and some copy programs pass file names
+	// to a shell.
 	signed := path.Join(cert.ServerDir, "cluster-"+q.cluster+".crt")
 	request := path.Join(q.tempDirs[server], cert.Request)
 	out := path.Join(q.tempDirs[server], "cluster.crt")
@@ -98,7 +98,7 @@ var plainPath = lazy.Regexp(`^(/[A-Za-z0-9_.-]+)+$`)
 // makeTempDir creates a temporary directory on a host.
 func (q *quickStart) makeTempDir(ctx context.Context, host string) error {
 	if q.tempDirs[host] != "" {
-		return nil // the directory exists already, because the qnetd server may also be a node
+		return nil // already created; a host is passed twice if it is both the qnetd server and a node
 	}
 	var out bytes.Buffer
 	if err := q.run(ctx, &out, q.shell, "root@"+host, "mktemp -d"); err != nil {

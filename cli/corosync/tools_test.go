@@ -118,7 +118,7 @@ func TestTools(t *testing.T) {
 	})
 }
 
-func TestKeygenCreatesAPrivateKeyFile(t *testing.T) {
+func TestKeygenCreatesKeyFileThatOthersCannotRead(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "k")
 	var out, errs bytes.Buffer
 	io := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }}

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// warnOfLowExpectedVotes warns that the -e option may allow a second quorate partition. It warns if
-// the option lowered the expected votes while nodes were absent. It also warns if the option can
-// make an inquorate partition quorate. The parameter is the quorum view from before the change.
+// warnOfLowExpectedVotes prints a warning if setting the expected votes with -e could allow two
+// quorate partitions. That is the case if -e lowered the value while nodes were absent, or if -e may
+// have made an inquorate partition quorate. The argument is the quorum state before the change.
 func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	isAbsent := func(n messaging.Node) bool { return !n.Member }
 	lowered := q.expected < before.ExpectedVotes
@@ -22,9 +22,9 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 	}
 }
 
-// warnOfChangedVotes warns that the -v option may allow a second quorate partition. It warns if the
-// option changed a node's votes or was used in an inquorate partition. The parameter is the quorum
-// view from before the change.
+// warnOfChangedVotes prints a warning if setting a node's votes with -v could allow two quorate
+// partitions. That is the case if the number of votes changed, or if this partition was inquorate. The
+// argument is the quorum state before the change.
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {

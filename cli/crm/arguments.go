@@ -54,8 +54,8 @@ func joinWithOr(list []string) string {
 	return argument(list, 0)
 }
 
-// qualifiedName prefixes a word with the names of the shell levels that have been entered, as
-// in "configure.show".
+// qualifiedName prefixes a word with the shell's current levels. For example, in the "configure" level
+// it turns "show" into "configure.show".
 func (sh *shell) qualifiedName(word string) string {
 	return strings.Join(append(sh.levelNames(), word), ".")
 }

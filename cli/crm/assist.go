@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// standaloneAssistLevel returns the "assist" level for use outside the "configure" level. This
-// variant has to open and commit a configuration session itself.
+// standaloneAssistLevel returns the variant of the "assist" level that users enter from the top level.
+// No configure session is open there, so this variant opens one on entry and commits it on exit.
 func standaloneAssistLevel() *level {
 	l := assistLevel()
 	l.enter, l.leave = (*shell).beginConfigure, (*shell).endConfigure

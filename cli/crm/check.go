@@ -131,8 +131,9 @@ func (f findings) with(other findings) findings {
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
 	f := checkDocument(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// Errors that are already in the committed configuration are reported only as warnings, so
-	// that they do not break scripts that run "crm configure verify".
+	// Check the unchanged primitives against their agents too, but report their errors only as
+	// warnings. Such errors are already committed, and must not break scripts that run "crm configure
+	// verify".
 	old := sh.checkAgents(ctx, conf, sh.ids(ctx, isPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)

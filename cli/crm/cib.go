@@ -107,8 +107,8 @@ func (sh *shell) useShadow(ctx context.Context, name string) error {
 	return sh.switchCIB(ctx, name, sh.beginConfigure)
 }
 
-// switchCIB makes the shell work on a shadow copy or on the live CIB. If a configure session is
-// open, switchCIB calls follow to switch the session too.
+// switchCIB makes the shell work on a shadow copy or on the live CIB. If a configure session is open,
+// switchCIB runs the given callback to move that session to the new CIB.
 func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.setEnv("CIB_shadow", shadow)

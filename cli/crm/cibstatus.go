@@ -99,8 +99,8 @@ func cibstatusLevel() *level {
 	})}
 }
 
-// withSimulatedStatus wraps a command handler. If the shell has no simulated status yet, the
-// wrapper first loads one from the CIB in use.
+// withSimulatedStatus wraps the handler of a cibstatus command. If no simulated status exists yet, the
+// wrapper creates one from the current CIB's status before it calls the handler.
 func withSimulatedStatus(run handler) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		if sh.simulated == nil {
@@ -175,7 +175,7 @@ func saveStatus(_ context.Context, sh *shell, args []string) error {
 			"shadow:NAME")
 	}
 	file, root := sh.originFile(to), sh.simulationInput()
-	if _, err := os.Stat(file); err == nil { // an existing file keeps its configuration
+	if _, err := os.Stat(file); err == nil { // if the file exists, keep its configuration and replace only its status
 		if root, err = readDocument(file); err != nil {
 			return fmt.Errorf("cibstatus.save: %w", err)
 		}

@@ -139,7 +139,8 @@ func (e *hostCommand) remove(ctx context.Context, args []string) error {
 		return e.runPlan(ctx, plan, err)
 	}
 	if others := e.otherNodes(nodes); len(others) < len(nodes) {
-		nodes = append(others, e.Fleet.Self) // remove this node last, because its corosync.conf lists the others
+		// Remove the local node last, because the other removals read its corosync.conf.
+		nodes = append(others, e.Fleet.Self)
 	}
 	for _, n := range nodes {
 		plan, err := e.Remove(ctx, n, *force)

@@ -43,8 +43,9 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// A script normally commits its pending changes when it ends. Turn that off now, because
-	// parsing the options may fail. Otherwise a mistyped --dry-run would lead to a real commit.
+	// Disable the automatic commit at the end of a script if this command has any option besides
+	// "force" and "replace". Do so before validating the options. Otherwise a mistyped --dry-run would
+	// fail here, and the script would then commit the changes when it ends.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -77,14 +78,15 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			sh.info("there is nothing to commit")
 		}
 		if mode.dry {
-			sh.session.edited = false // the end of the session must not write either
+			sh.session.edited = false // after a dry run, do not send an empty write when the session ends
 		}
 		return sh.confirmEdits(ctx)
 	}
 	return sh.commitAs(ctx, mode)
 }
 
-// confirmEdits takes the place of a commit if the session's edits have changed nothing.
+// confirmEdits sends an empty write if the user ran editing commands that left the configuration
+// unchanged. [cibsource.Confirm] explains why the write is needed.
 func (sh *shell) confirmEdits(ctx context.Context) error {
 	if !sh.session.edited {
 		return nil
@@ -94,7 +96,8 @@ func (sh *shell) confirmEdits(ctx context.Context) error {
 	return err
 }
 
-// confirmUnchanged has the CIB acknowledge its present configuration. See [cibsource.Confirm].
+// confirmUnchanged sends an empty write, so that the cluster acknowledges the current configuration.
+// See [cibsource.Confirm].
 func (sh *shell) confirmUnchanged(ctx context.Context) error {
 	return sh.withCIB(func(store cib.Store) error { return cibsource.Confirm(ctx, store, "crm") })
 }
@@ -239,8 +242,9 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// The patch was rejected only because the status section has changed. On a busy cluster that
-	// happens all the time, so resend the patch with a check of the configuration alone.
+	// The patch was rejected only because a status update increased the CIB's version. That happens
+	// all the time on a busy cluster. Resend the patch so that it requires only the configuration's
+	// version to match.
 	patch.IgnoreStatusVersion(diff, newer)
 	if err := sh.sendPatch(ctx, diff); exit.Of(err) != exit.Old {
 		return err

@@ -37,8 +37,8 @@ func splitPartialLine(line string) (list []string, begun string) {
 	return list, line[at:]
 }
 
-// complete returns the tab completions for the last word of a line. The list may also contain
-// described forms, such as "ip= (string) The address". The shell shows these when the user presses
+// complete returns the tab completions for the last word of a line. Some entries include a
+// description, as in "ip= (string) The address". The shell shows those entries when the user presses
 // Tab twice.
 func (sh *shell) complete(ctx context.Context, line string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
@@ -66,8 +66,8 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
-		// Offer a command's aliases only if the typed prefix does not match the command's main
-		// name.
+		// Offer the command's aliases only if its main name is not already a match for what the user
+		// has typed.
 		if !strings.HasPrefix(c.name, begun) {
 			names = append(names, c.aliases...)
 		}
@@ -153,7 +153,8 @@ func (sh *shell) completeArgument(ctx context.Context, c *command, args []string
 			continue
 		}
 		prefix := ""
-		if head, tail, ok := strings.Cut(term, ":"); ok && !synopsis.IsPlaceholder(head) { // as in type:KIND
+		// A term may consist of a literal prefix and a placeholder, as in type:KIND.
+		if head, tail, ok := strings.Cut(term, ":"); ok && !synopsis.IsPlaceholder(head) {
 			prefix, term = head+":", tail
 			if !strings.HasPrefix(begun, prefix) {
 				out = append(out, prefix)
@@ -231,8 +232,9 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// completeResource lists the resource IDs to offer for a command. For "start", it omits the
-// running resources. For "stop", it omits the disabled ones.
+// completeResource lists the resource IDs to offer as a command's argument. It omits the resources on
+// which the command would have no effect: those that are already enabled and running for "start", and
+// those that are already disabled for "stop".
 func (sh *shell) completeResource(ctx context.Context, command string) []string {
 	ids := sh.ids(ctx, isResource)
 	if command != "start" && command != "stop" {

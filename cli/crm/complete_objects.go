@@ -52,8 +52,8 @@ func (sh *shell) completeDefinition(ctx context.Context, kind string, args []str
 // completeDefinitionHead lists the completions for word n in the head of a definition. The head is
 // the part before any clause, such as "primitive web apache".
 func (sh *shell) completeDefinitionHead(ctx context.Context, kind string, n int, begun string) []string {
-	// pick returns the list of completions for word number n. The last list also applies to all
-	// later words.
+	// pick takes one list of completions for each word position, and returns the list for position n.
+	// Positions past the end get the last list.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
 	resources := func(afterColon []string, more ...string) []string {
 		if id, _, ok := strings.Cut(begun, ":"); ok {
@@ -156,9 +156,9 @@ func optionWords(kind options.Kind, begun string) []string {
 	return completeAssignments(asParameters(options.Of(kind)), begun)
 }
 
-// completeAssignments completes NAME=VALUE arguments. It offers each parameter twice: as "NAME=",
-// and as "NAME=" with a description. Once the user has started typing a boolean or enumerated
-// value, it also offers the possible values.
+// completeAssignments completes NAME=VALUE arguments. Each parameter yields two entries: a plain
+// "NAME=" to insert, and "NAME=" followed by a description to display. If the user has begun to type a
+// boolean or enumerated value, the possible values are offered too.
 func completeAssignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")

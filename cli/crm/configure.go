@@ -24,15 +24,17 @@ import (
 // A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// noAutoCommit stops a script from committing the pending changes when it ends. It is set when
-	// changes remain pending after "commit --dry-run" or "commit --confirm".
+	// noAutoCommit disables the commit that normally happens when a script ends with pending changes.
+	// It is set if "commit --dry-run" or "commit --confirm" leaves changes pending.
 	noAutoCommit bool
 	// awaitsConfirmation is true if the session's configuration includes a commit that awaits
 	// confirmation. The cluster may roll that commit back at any time.
 	awaitsConfirmation bool
-	// upToDate is true if the configuration had every acknowledged write when it was read.
+	// upToDate is true if the session's copy is known to have included every acknowledged CIB write at
+	// the time it was read.
 	upToDate bool
-	// edited is true if an editing command has succeeded since the last commit, even without effect.
+	// The edited flag is true if an editing command has succeeded since the last commit. It is true
+	// even if the command did not change anything.
 	edited bool
 }
 
@@ -168,9 +170,9 @@ func reviewCommands() []command {
 	}
 }
 
-// beginConfigure reads the configuration and starts a session. While a commit awaits confirmation,
-// the CIB contains a rollback record. The session omits the record, so that the user cannot show,
-// save or delete it.
+// beginConfigure reads the configuration and starts a session. If a "commit --confirm" is still
+// unconfirmed, the CIB contains a record of how to roll that commit back. The session's copy omits the
+// record, so that the user cannot show, save or delete it.
 func (sh *shell) beginConfigure(ctx context.Context) error {
 	root, upToDate, err := sh.loadSessionBase(ctx)
 	if err != nil {
@@ -187,8 +189,10 @@ func (sh *shell) beginConfigure(ctx context.Context) error {
 // sessionSyncTimeout limits how long the start of a session waits for the other nodes.
 const sessionSyncTimeout = 2 * time.Second
 
-// loadSessionBase reads the CIB for a new session. The configuration can be viewed without the other
-// nodes, so it falls back to this node's copy. A single command waits for them only if it edits.
+// loadSessionBase reads the CIB for a new session, and reports whether the result is known to be up to
+// date. It waits briefly for the other nodes and then falls back to this node's copy, which is good
+// enough for viewing. If crm is running a single command, it does not wait at all; editSession waits
+// later if that command makes a change.
 func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upToDate bool, err error) {
 	if !sh.oneShot {
 		brief, cancel := context.WithTimeout(ctx, sessionSyncTimeout)
@@ -201,11 +205,13 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 	return root, false, err
 }
 
-// editSession runs an edit of the session's configuration. It first updates a session that began with
-// an outdated copy of the CIB, because an edit that does not change that copy would not be committed.
-// If confirm is set, the CIB must acknowledge the edit even if it changes nothing.
+// editSession runs a command that edits the session's configuration. If the session's copy may be
+// outdated, editSession updates it first. Otherwise an edit could appear to change nothing, and would
+// never be committed.
+//
+// If the confirm flag is set, the next commit sends a write even if the edit changed nothing.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
-	s := sh.session // the edit may commit, which starts a new session
+	s := sh.session // remember this session, because a command that commits replaces sh.session
 	if !s.upToDate {
 		now, err := sh.loadLatestCIB(ctx)
 		if err != nil {
@@ -240,8 +246,8 @@ func (sh *shell) rebaseSessionOn(now *etree.Element) {
 	_, sh.session.awaitsConfirmation = trial.Pending(now)
 }
 
-// tryRebase returns the uncommitted changes rebased onto a newer CIB. If there are conflicts, it
-// returns the original changes, so that a later commit reports the conflicts.
+// tryRebase rebases the uncommitted changes onto a newer CIB and returns the result. If they conflict
+// with that CIB, it returns its input unchanged, so that a later commit reports the conflicts.
 func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
 		return next
@@ -249,9 +255,8 @@ func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 	return conf
 }
 
-// endConfigure commits the pending changes when the user leaves the configure level. An
-// interactive user is asked first, and stays in the level unless the answer is to commit
-// or discard.
+// endConfigure commits the pending changes when the user leaves the configure level. An interactive
+// user is first asked whether to commit them, discard them or stay in the level.
 func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
 		return sh.confirmEdits(ctx)
@@ -329,7 +334,8 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	if !ok && sh.force {
 		return nil
 	}
-	// Deleting a group or a clone stops nothing, because its members remain configured.
+	// Only deleting a primitive or a bundle stops a service. The members of a deleted group or clone
+	// remain in the configuration.
 	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle")
 	if stops && active {
 		if !force {
@@ -353,7 +359,9 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	if len(runs) < len(ran) { // the user has just stopped a resource; rebase to avoid a conflict with that change
+	// If a resource has stopped since the session began, rebase so that its new target-role does not
+	// conflict.
+	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}
 	return runs

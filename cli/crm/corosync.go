@@ -197,7 +197,7 @@ func (e *hostCommand) pullRing(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	own, _ := e.sh.readCorosyncConf() // this node may not have the file yet
+	own, _ := e.sh.readCorosyncConf() // ignore the error, because this node may not have a corosync.conf yet
 	return e.saveCorosyncConf(ctx, own, theirs)
 }
 

@@ -96,7 +96,8 @@ func (sh *shell) parseOptions(args []string) (commandLine, error) {
 	flags.Func("timeout", "", sets("wait-timeout"))
 	flags.FuncP("opt", "o", "", func(text string) error {
 		name, v, _ := strings.Cut(text, "=")
-		if _, err := optionNamed(name); err != nil { // an unknown option may be valid in crmsh, so only warn
+		// Only warn about an unknown option, because scripts written for crmsh may use it.
+		if _, err := optionNamed(name); err != nil {
 			sh.io.Errorf("WARNING: %s\n", err)
 			return nil
 		}

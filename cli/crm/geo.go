@@ -16,8 +16,8 @@ const (
 	geoJoinUsage = `[-y] -c HOST -s "NAME=ADDRESS…"`
 )
 
-// boothGroup is the resource group that runs booth on a site's IP address. It uses the
-// same IDs as crmsh.
+// boothGroup defines, in the crm language, the resource group that runs booth together with the site's
+// IP address. The resource IDs are the same as in crmsh.
 const boothGroup = `primitive booth-ip ocf:heartbeat:IPaddr2 params ip=%s op monitor interval=10s
 primitive booth-site ocf:pacemaker:booth-site op monitor interval=10s meta resource-stickiness=INFINITY
 group g-booth booth-ip booth-site

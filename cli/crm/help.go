@@ -53,9 +53,9 @@ func topicNames() []string {
 	return out
 }
 
-// findCommand resolves a command line such as "configure show web" without changing the shell's
-// level. It returns a copy of the shell that has entered the command's level, along with the
-// command and its arguments. If the line contains only level names, the command is nil.
+// findCommand looks up the command in a line such as "configure show web". It returns the command, its
+// arguments, and a copy of the shell that is in the command's level. The shell itself does not change
+// levels. If the line contains only level names, the command is nil.
 func (sh *shell) findCommand(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {

@@ -54,7 +54,7 @@ func savedReport(t *testing.T) string {
 	return dir
 }
 
-func TestHistoryCommandsWorkOnASavedReport(t *testing.T) {
+func TestHistoryCommandsWorkOnSavedReports(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	sh.find = func(name string) (cli.Tool, bool) {
 		tools := simulate.Tools()

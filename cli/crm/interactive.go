@@ -57,7 +57,7 @@ func (sh *shell) interact(ctx context.Context) int {
 			j = words.Joiner{}
 			continue
 		}
-		if err != nil { // Ctrl-D quits; a second Ctrl-D quits without asking about pending changes
+		if err != nil { // Ctrl-D runs "quit"; if the shell stays open, another Ctrl-D exits without asking
 			sh.io.Printf("\n")
 			if ended || !errors.Is(err, io.EOF) {
 				break
@@ -119,8 +119,8 @@ func (p *prompter) line(prompt string) (string, error) {
 		if p.plain != nil {
 			_ = p.plain.ApplyMode()
 		}
-		// The buffered reader can be discarded safely. A terminal delivers one line per read, so
-		// the buffer never holds input beyond this line.
+		// A new buffered reader for each line does not lose input. A terminal delivers one line per
+		// read, so the buffer never holds more than this line.
 		text, err = bufio.NewReader(os.Stdin).ReadString('\n')
 	}
 	return strings.TrimSuffix(text, "\n"), err
@@ -142,9 +142,9 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// formatCompletions prepares tab completions for display. A single complete word gets a trailing
-// space. If there are several candidates, a candidate that also has a described form is listed only
-// in that form.
+// formatCompletions prepares tab completions for display. If there is only one and it is a complete
+// word, a space is appended to it. If there are several, each one that is listed both with and without
+// a description is shown only with it.
 func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}

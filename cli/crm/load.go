@@ -123,7 +123,7 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
-	sh.interactive = true // a user who runs an editor is at a terminal and can answer questions
+	sh.interactive = true // the editor needs a terminal, so the user can also answer questions
 	c, err := sh.parseSelection(args)
 	if err != nil {
 		return err
@@ -147,7 +147,8 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 			return nil
 		}
 		tagLines(sh.io.Stderr, "ERROR", err.Error())
-		// With --force, every question is answered with yes, so asking would loop forever.
+		// With --force, do not offer to edit again. The answer would always be yes, so the loop would
+		// never end.
 		if sh.force || !sh.confirm("Edit again (no discards the changes)") {
 			return errors.New("the edit was discarded")
 		}

@@ -34,7 +34,8 @@ type hostCommand struct {
 // hostCommand for each call.
 func hostHandler(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is not a node yet has no such file
+		// Ignore the error; a machine outside a cluster has no corosync.conf.
+		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf())
 		e := &hostCommand{sh: sh, known: ringconf.Edit(string(text)).Names(), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
 		e.Now = time.Now()
 		e.Fleet = remote.Fleet{Self: setup.MachineName(sh.io.Paths, text), Root: sh.io.Paths.Root}

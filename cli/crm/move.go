@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// moveResource returns the handler for move or ban. The constraint that it creates remains until it
-// is cleared.
+// moveResource returns the handler for the "move" or "ban" command. The command creates a location
+// constraint, which by default remains until the user clears it.
 func moveResource(verb string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		id := args[0]
@@ -83,8 +83,9 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 	return node, lifetime, nil
 }
 
-// endMove waits for a resource move to finish and then removes the constraints that the move
-// created. If removing them would move resources again, it keeps them and returns an error.
+// endMove implements the --once option of a move. It waits for the move to finish and then removes the
+// constraints that the move created. If resources would move again without the constraints, endMove
+// keeps them and returns an error.
 func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+

@@ -158,12 +158,12 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// nodeModeHandler returns a handler that sets a node attribute, such as standby, on one or more
-// nodes. The permanent values for all nodes are written in one CIB change. Otherwise a resource
-// could move to a node that is about to enter standby too.
+// nodeModeHandler returns a handler that sets a node attribute, such as standby, on one or more nodes.
+// It writes the permanent values of all these nodes in a single CIB change. With separate changes, a
+// resource could move to a node that is about to enter standby too.
 //
-// If the user turns an attribute off without giving a lifetime, the handler clears both
-// the permanent and the transient value.
+// If the user turns the attribute off and gives no lifetime, the handler clears both the permanent and
+// the transient value.
 func nodeModeHandler(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")
@@ -185,8 +185,9 @@ func nodeModeHandler(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// A transient value overrides the permanent value, so remove the transient
-			// value if the two could conflict.
+			// With the lifetime "reboot", set the transient value. Otherwise delete any transient
+			// value, because it would override the permanent one. The exception is a command that
+			// turns off only the permanent value, with the lifetime "forever".
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {

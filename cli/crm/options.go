@@ -133,8 +133,8 @@ func setOption(ctx context.Context, sh *shell, args []string) error {
 	return sh.saveOptionsIfOneShot(ctx)
 }
 
-// saveOptionsIfOneShot saves the shell's options if crm was started with a single command as its
-// arguments. In that case crm exits right away, so an unsaved option would be lost.
+// saveOptionsIfOneShot saves the shell's options if crm is running a single command from its command
+// line. crm exits right after that command, so a changed option would otherwise be lost.
 func (sh *shell) saveOptionsIfOneShot(ctx context.Context) error {
 	if !sh.oneShot {
 		return nil

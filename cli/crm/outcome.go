@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/forecast"
 )
 
-// briefWait is how long an interactive commit waits, so that it can report a resource that
-// immediately fails to start.
+// briefWait is how long an interactive commit waits for the cluster to react. The wait lets the shell
+// report a resource that fails as soon as it starts.
 const briefWait = "2s"
 
 // printForecast prints what the cluster will do as a result of the changes, and reports whether

@@ -165,9 +165,9 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 	return wrong
 }
 
-// parametersOf returns the names of the parameters set on a resource, including those
-// inherited from its template and its parents. The second result is true if an id-ref may
-// supply more parameters.
+// parametersOf returns the names of a resource's parameters, including those inherited from its
+// template and its parents. It does not follow id-refs. The second result is true if there is an
+// id-ref, so that the list may be incomplete.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

@@ -102,8 +102,8 @@ func (sh *shell) resolveAgent(ctx context.Context, spec string) lrmd.Agent {
 }
 
 func raInfo(ctx context.Context, sh *shell, args []string) error {
-	// The command also accepts the form "meta TYPE CLASS [PROVIDER]". Move the first word to the
-	// end to get CLASS[:PROVIDER]:TYPE.
+	// Accept the form "meta TYPE CLASS [PROVIDER]" too. Moving the first argument to the end and
+	// joining with colons converts it to CLASS[:PROVIDER]:TYPE.
 	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":")
 	m := daemonOptions(name)
 	if m == nil {

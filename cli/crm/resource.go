@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage is the end of the usage line for commands that show, set or delete one attribute or
-// parameter. It follows the resource or node name.
+// valueUsage is the part of a usage line that follows the resource or node name. It is shared by the
+// commands that show, set or delete one attribute or parameter.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
@@ -234,7 +234,9 @@ func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) 
 		found, err := conf.Resources(ids)
 		for _, e := range found {
 			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
-				e = above // users think of a clone and its child as one resource
+				// Set the attribute on the clone, because users think of a clone and its child as one
+				// resource.
+				e = above
 			}
 			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
 				return wordErrorf(document.ID(e), "%s is not a promotable resource", document.ID(e))

@@ -45,7 +45,7 @@ func (sh *shell) newAgentRunner(ctx context.Context, root *etree.Element) (*agen
 		return nil, err
 	}
 	here, err := sh.localNode(ctx)
-	if err != nil { // agents can be tested before the cluster is started
+	if err != nil { // fall back to the host name, so that agents can be tested while the cluster is stopped
 		here, err = os.Hostname()
 	}
 	return &agentRunner{sh, root, c, here}, err
@@ -162,8 +162,9 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// ensureStopped checks that the primitives are not running on any of the nodes, and that the live
-// cluster is neither running them nor about to start them.
+// ensureStopped returns an error unless it is safe to test the primitives. The live cluster must not
+// be running them or be allowed to start them. A monitor must also find them stopped on each of the
+// given nodes.
 func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
 	c, err := (&shell{io: cibsource.Real(b.sh.io)}).loadCluster(ctx, true)
 	if err != nil {

@@ -168,7 +168,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 }
 
 // A commit must not overwrite a change that was made during its confirmation prompt.
-func TestCommitDetectsAChangeMadeDuringItsPrompt(t *testing.T) {
+func TestCommitDetectsChangesMadeWhileItAsksForConfirmation(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
@@ -194,7 +194,7 @@ func TestRollbackRecordIsHiddenAndSurvivesLaterCommits(t *testing.T) {
 	}
 }
 
-func TestLoadFromAURL(t *testing.T) {
+func TestConfigurationCanBeLoadedFromURL(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/site", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "primitive a ocf:test:svc port=1") })
 	server := httptest.NewServer(mux)

@@ -34,8 +34,8 @@ type command struct {
 	checkArgs bool   // whether the arguments are validated against usage before run is called
 	edits     bool   // whether the command changes the configuration of a configure session
 	run       handler
-	// level is set if the command enters a sublevel, such as configure. It creates that sublevel.
-	// Such a command has no run function.
+	// The level function creates the sublevel that the command enters, such as configure. A command
+	// has either this function or a run function.
 	level func() *level
 }
 
@@ -54,7 +54,7 @@ type shell struct {
 	io          *cli.IO
 	find        func(name string) (cli.Tool, bool)
 	levels      []*level // the stack of entered levels, starting with the top level
-	force, deny bool     // force answers every question with yes; deny answers no
+	force, deny bool     // answer every question with yes (force) or with no (deny)
 	wait        bool
 	interactive bool // a user is typing at the prompt
 	oneShot     bool // the command was given on the command line
@@ -123,7 +123,7 @@ func (sh *shell) dispatch(ctx context.Context, list []string) error {
 		if c.level == nil {
 			before := len(sh.levels)
 			err := sh.runCommand(ctx, c, list)
-			if len(sh.levels) != before { // the command changed the level itself
+			if len(sh.levels) != before { // a command such as "cd" changed the level on purpose, so stay there
 				return err
 			}
 			return sh.leaveLevels(ctx, depth, err)
@@ -144,7 +144,8 @@ func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err
 		}
 	}
 	if c.edits {
-		// A user who leaves the editor without a change has only read the configuration.
+		// Editing commands normally send a write even if they change nothing. The "edit" command is
+		// exempt, because a user who closes the editor without a change was only reading.
 		return sh.editSession(ctx, c.name != "edit", func() error { return c.run(ctx, sh, args) })
 	}
 	return c.run(ctx, sh, args)
@@ -164,9 +165,9 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // uncommitted changes.
 var errStay = errors.New("")
 
-// leaveLevels leaves levels until the shell is at the given depth. If the caller passes an error,
-// pending changes are discarded instead of committed. In an interactive session, a failure to leave
-// a level keeps the shell in that level.
+// leaveLevels exits from the shell's innermost levels until the given number remain. Exiting normally
+// commits pending changes, but if the caller passes an error, they are discarded. If the commit fails
+// in an interactive session, the shell stays in that level.
 func (sh *shell) leaveLevels(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.currentLevel()
@@ -224,7 +225,8 @@ func (sh *shell) resolve(word string) (*command, error) {
 	return nil, wordErrorf(word, "%s: No such command%s", sh.qualifiedName(word), hint)
 }
 
-// isAbbreviation reports whether word is a subsequence of name that starts with the same letter.
+// isAbbreviation reports whether a typed word abbreviates a command name. The word must start with the
+// name's first letter, and its other letters must appear in the name in the same order.
 func isAbbreviation(name, word string) bool {
 	if name[0] != word[0] {
 		return false
@@ -242,7 +244,7 @@ func isAbbreviation(name, word string) bool {
 // runLine parses and runs one line of input.
 func (sh *shell) runLine(ctx context.Context, text string) {
 	if len(sh.levels) == 1 {
-		text = strings.TrimPrefix(text, "crm ") // accept commands pasted from a tutorial
+		text = strings.TrimPrefix(text, "crm ") // ignore a leading "crm", so that users can paste whole command lines
 	}
 	list, err := grammar.Split(text)
 	switch {
@@ -307,8 +309,9 @@ func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// loadLatestCIB reads the CIB in use, with every acknowledged write. Changes must be computed from
-// this version, because one that seems unnecessary is not sent.
+// loadLatestCIB reads the CIB in use, after waiting until it contains every acknowledged write.
+// Commands that change the CIB must use it. With an outdated copy, a needed change could look
+// unnecessary and would not be sent.
 func (sh *shell) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {

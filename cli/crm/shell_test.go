@@ -115,7 +115,7 @@ const activeStatus = `<status><node_state id="1" uname="alpha" in_ccm="true" crm
 <lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="web_last_0" operation="start" operation_key="web_start_0" interval="0"
 transition-key="1:1:0:a" transition-magic="0:0;1:1:0:a" call-id="2" rc-code="0" op-status="0"/></lrm_resource></lrm_resources></lrm></node_state></status>`
 
-func TestCommitWarnsBeforeStoppingAResource(t *testing.T) {
+func TestCommitWarnsBeforeStoppingResources(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	file := sh.io.Env("CIB_file")
 	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", activeStatus, 1)), 0o600); err != nil {

@@ -30,8 +30,8 @@ func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) 
 	for _, r := range list {
 		sh.warn("%s will no longer survive the loss of %s: %s", strings.Join(r.Resources, " "), r.Failure, r.Detail)
 	}
-	// Report the simulation's error only if it is a timeout. Any other error concerns the CIB
-	// itself, and is reported when the commit validates the CIB.
+	// Tell the user only about a timeout of the simulation. Any other error means that the CIB is
+	// invalid, and the commit's own validation reports that.
 	if errors.Is(err, context.DeadlineExceeded) && sh.interactive {
 		sh.info("There was not enough time to simulate all failures; run 'quorate survives' for a full check.")
 	}

@@ -25,8 +25,8 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped limits how far back "undo" looks for a change made by a user. It is the number
-	// of automatic changes that the search may pass over.
+	// maxSkipped is the maximum number of automatic changes that "undo" skips while it searches the
+	// history for a user's last change.
 	maxSkipped = 100
 )
 
@@ -35,9 +35,10 @@ func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withRollbackRecord returns the CIB that a commit should write. If span is positive, the commit
-// must be confirmed within that time, and the CIB gets a record of how to roll the commit back. If
-// span is zero, any existing rollback record is preserved.
+// withRollbackRecord returns the CIB that a commit should write. A positive duration means that the
+// user must confirm the commit within that time. The CIB then includes a record of how to roll the
+// commit back. With a zero duration, the CIB keeps the rollback record of an earlier commit, if there
+// is one.
 func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
@@ -51,7 +52,7 @@ func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, s
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
-		merged, _ = merged.Rebase(now) // the current CIB differs from the base only by the rollback record
+		merged, _ = merged.Rebase(now) // this rebase only adds the existing rollback record, so it cannot conflict
 	}
 	return merged.Root(), nil
 }
@@ -160,7 +161,8 @@ func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args [
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		return sh.runTool(ctx, "cib", "undo", version.String()) // a commit cannot change the schema, so use the cib tool
+		// Undoing a schema change needs "quorate cib", because a commit cannot do it.
+		return sh.runTool(ctx, "cib", "undo", version.String())
 	}
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
 }

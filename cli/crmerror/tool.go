@@ -73,8 +73,8 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	return nil
 }
 
-// show prints the meaning of a code. The caller asks for columns when it prints a whole list of
-// codes, or when -V is given.
+// show prints the meaning of a code. With the "columns" flag it also prints the number, in aligned
+// columns. That format is used for lists of codes and with -V.
 func show(out *output.Report, code int, m codeInfo, name, columns bool) {
 	switch {
 	case columns && name:

@@ -31,7 +31,7 @@ import (
 
 const (
 	agentTimeout = 30 * time.Second
-	fencingPoll  = time.Second // the fencing history is polled, because failed fencing does not change the CIB
+	fencingPoll  = time.Second // how often to poll the fencing history; watching the CIB would miss failed fencing
 )
 
 // A notice is one event that is passed to the external agent.
@@ -127,8 +127,8 @@ func (r *resultTracker) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *resultTracker) compare(next *etree.Element) {
-	// Remove duplicate notifications. They arise because the CIB stores each failure in two history
-	// entries, and because an entry may be written again.
+	// Report each result only once. The CIB stores a failure in two history entries, and the same
+	// entry may be written more than once.
 	type record struct {
 		notice
 		call string
@@ -181,7 +181,7 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 }
 
 func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
-	var known map[string]bool // nil until the first reply; the events in that reply are old and are not reported
+	var known map[string]bool // the events seen so far; those in the first reply predate the watch and are not reported
 	for going := true; going; going = waitForChange(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)
 		events, err := control.FenceHistory(ask, "*")

@@ -85,8 +85,8 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	return v, nil
 }
 
-// askController adds the information that only the controller has. If the controller is
-// unreachable, askController marks the view's fencing history as unknown.
+// askController adds the controller's state and the fencing history to a status view. If the
+// controller is unreachable, the fencing history is marked as unknown.
 func (s *source) askController(ctx context.Context, v *statusview.View) {
 	ask, cancel := context.WithTimeout(ctx, controlTimeout)
 	defer cancel()

@@ -18,7 +18,8 @@ func TestWritePIDDoesNotFollowSymlinks(t *testing.T) {
 	if err := os.Symlink(other, path); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"17\n", "18\n"} { // the first write replaces the link, and the second replaces the file
+	// Write twice: first over the symbolic link, then over a regular file.
+	for _, want := range []string{"17\n", "18\n"} {
 		if err := writePID(path, 17+int(want[1]-'7')); err != nil {
 			t.Fatal(err)
 		}

@@ -42,7 +42,7 @@ type options struct {
 	interval                  time.Duration
 	fencing                   string
 	changes                   []sectionChange
-	enabledByFlags            statusview.Section // sections that were enabled by a dedicated flag
+	enabledByFlags            statusview.Section // sections enabled by their own options instead of by --include
 	hideHeaders, watchFencing bool
 	noCurses, fancy, pending  bool
 	intervalText, bans, file  string
@@ -229,7 +229,7 @@ func (o *options) selectSections(bans bool) error {
 		o.show.BanPrefix = prefix
 	}
 	if o.as != "xml" && !o.isIncluded("options") && !o.isIncluded("summary") {
-		s &^= statusview.SecOptions // as in Pacemaker, "all" does not include the options in text output
+		s &^= statusview.SecOptions // as in Pacemaker, --include=all does not add the cluster options to text output
 	}
 	s |= o.enabledByFlags
 	if o.show.Timing {
@@ -290,7 +290,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	}
 	return o.followStatus(ctx, io, func(v *statusview.View, err error) error {
 		if o.daemonize && (err != nil || o.to == "") {
-			return nil // keep running: nobody would see the error, and the cluster may come back
+			return nil // a background process cannot show output or errors, so just keep running
 		}
 		return o.emit(io, v, err)
 	})

@@ -37,7 +37,7 @@ func RunAdmin(ctx context.Context, io *cli.IO, args []string) int {
 		Use: "crmadmin", Short: "query the cluster's controllers", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.verb == "nodes" && o.arg == "all" && len(args) > 0 {
-				o.arg = args[0] // -N TYPE was given as two words
+				o.arg = args[0] // the user wrote "-N TYPE", so the type was parsed as a separate argument
 			}
 			return o.run(cmd.Context(), io)
 		},
@@ -151,7 +151,7 @@ func (o *adminOptions) showControllerState(ctx context.Context, io *cli.IO, c cr
 	if !strings.EqualFold(o.arg, st.Node) {
 		var err error
 		if st, err = c.NodeStatus(ctx, o.arg); errors.Is(err, crmd.ErrNoNode) {
-			err = context.DeadlineExceeded // Pacemaker's crmadmin times out if the node is unknown
+			err = context.DeadlineExceeded // report an unknown node as a timeout, as Pacemaker's crmadmin does
 		}
 		if err != nil {
 			return err

@@ -110,8 +110,9 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	})
 }
 
-// removeNode makes the controllers forget a node, and deletes its entry from the configuration. The
-// DC deletes the entry too, but nobody waits for that write, and it is not made during an election.
+// removeNode makes the controllers forget a node, and then deletes the node's entry from the
+// configuration. The DC normally deletes the entry too, but the tool cannot rely on that. The
+// controller replies without waiting for the deletion, and during an election there is no DC to do it.
 func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
 	if err := c.RemoveNode(ctx, name); err != nil {
 		return err

@@ -23,8 +23,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A controllerWithoutDC stands in for a controller during an election. It answers a removal as soon
-// as it has told the other controllers, none of which deletes the node's entry.
+// A controllerWithoutDC is a fake controller in a cluster that is still electing a DC. It accepts a
+// request to remove a node, but does not delete the node's entry from the CIB, because only the DC
+// does that.
 type controllerWithoutDC struct {
 	crmd.Controller
 	refusal error
@@ -45,7 +46,7 @@ func serve(t *testing.T, socket string, s *ipc.Server) {
 	t.Cleanup(func() { <-served })
 }
 
-func TestRemovalSucceedsOnlyIfEntryIsDeleted(t *testing.T) {
+func TestNodeRemovalSucceedsOnlyIfNodeIsDeletedFromCIB(t *testing.T) {
 	for name, refusal := range map[string]error{"absent node": nil, "ring member": crmd.ErrInvalid} {
 		t.Run(name, func(t *testing.T) {
 			root, err := os.MkdirTemp("", "node") //nolint:usetesting // the path of a socket must be short

@@ -59,7 +59,7 @@ func TestCleanupCoversEveryBundleReplica(t *testing.T) {
 	}
 }
 
-func TestRestartingAPrimitiveInABundleTargetsTheBundle(t *testing.T) {
+func TestRestartOfBundledPrimitiveAppliesToItsBundle(t *testing.T) {
 	b := withBundle(t)
 	for _, row := range [][3]string{
 		{"inner", "", "box everywhere"},

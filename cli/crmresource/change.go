@@ -91,8 +91,8 @@ func (k *invocation) nvpairs(r *status.Resource, tag, name string) []*etree.Elem
 	return out
 }
 
-// printMatches warns if the parameter name on the command line is ambiguous. If a resource and its
-// members set that name more than once, printMatches lists all the settings.
+// printMatches warns if the name on the command line matches more than one nvpair in a resource and
+// its members. The warning lists each match with its value and ID.
 func (k *invocation) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
@@ -110,9 +110,10 @@ func (k *invocation) printMatches(r *status.Resource) {
 	k.printProgress("")
 }
 
-// resourcesToChange decides which resources get an attribute change. For a clone, it picks the
-// clone's child if the child already sets the attribute, and the clone otherwise. For a group, it
-// picks the group and every member that has its own value.
+// resourcesToChange returns the resources on which to set or delete an attribute. For a clone or its
+// child, the result is the child if the child already has the attribute, and the clone otherwise. For
+// a group, it is the group and every member that has its own value. With --force, it is always the
+// given resource.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
@@ -134,7 +135,7 @@ func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*statu
 	}
 	list := append(k.descendantsWithAttribute(r, tag), r)
 	if k.o.set != "" || k.o.id != "" {
-		return list[len(list)-1:] // the options select one particular value
+		return list[len(list)-1:] // the user named a specific set or nvpair, so leave the members alone
 	}
 	return list
 }
@@ -195,8 +196,8 @@ func (k *invocation) setParameter() error {
 	return nil
 }
 
-// checkNotMetaAttribute rejects a parameter if the resource has a meta attribute of the same name. The
-// user probably meant the meta attribute.
+// checkNotMetaAttribute returns an error if the user is setting a parameter that has the same name as
+// one of the resource's meta attributes. The user has probably forgotten --meta.
 func (k *invocation) checkNotMetaAttribute() error {
 	found := k.nvpairs(k.r.Top(false), "meta_attributes", k.o.arg)
 	if len(found) == 0 {
@@ -214,7 +215,7 @@ func (k *invocation) checkNotMetaAttribute() error {
 type attributeUpdate struct {
 	k    *invocation
 	tag  string
-	rel  *sched.Relations // set if the change also applies to dependent resources
+	rel  *sched.Relations // nil unless --recursive extends the change to dependent resources
 	done []*etree.Element
 	seen map[*status.Resource]bool
 }

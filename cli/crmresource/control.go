@@ -95,9 +95,9 @@ func (k *invocation) cleanup() error {
 	return nil
 }
 
-// cleanupName returns the resource name for a cleanup request. The controller accepts only names
-// from the configuration. A bundle's implicit clone has no such name, so the name of the bundle's
-// primitive is used instead.
+// cleanupName returns the resource name to use in a cleanup request. The controller accepts only names
+// that appear in the configuration. The clone that the scheduler creates inside a bundle does not
+// appear there, so it is replaced by the name of the bundle's primitive.
 func cleanupName(r *status.Resource) string {
 	if isImplicitClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -105,12 +105,13 @@ func cleanupName(r *status.Resource) string {
 	return r.ID
 }
 
-// isImplicitClone reports whether r is the implicit clone of a bundle's primitive.
+// isImplicitClone reports whether r is the clone that the scheduler creates to hold the instances of a
+// bundle's primitive.
 func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// canHaveHistoryOn reports whether a primitive can have operation history on a node. A primitive in
-// a bundle runs only on the bundle node of its own replica. Any other primitive runs only on nodes
-// that are not bundle nodes.
+// canHaveHistoryOn reports whether a primitive can have operation history on a node. Each container of
+// a bundle is a node of its own. A primitive inside a bundle runs only on its container's node, and no
+// other primitive runs there.
 func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !isImplicitClone(p.Top(false))
@@ -163,8 +164,8 @@ func (k *invocation) wait() error {
 	})
 }
 
-// awaitIdle waits until the cluster is idle. If done is not nil, it must also return true. Both
-// conditions are checked again after each CIB change.
+// awaitIdle waits until the cluster is idle and the optional "done" callback returns true. It checks
+// both conditions again after each CIB change.
 func (k *invocation) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)

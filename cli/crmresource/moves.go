@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// applicableBans lists the constraints that ban a resource, or one of its parents, from
-// any node.
+// applicableBans returns the location constraints that ban a resource from a node. Bans on an
+// enclosing group or clone are included.
 func (k *invocation) applicableBans(r *status.Resource) []statusview.Ban {
 	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
 		for p := r; p != nil; p = p.Parent {
@@ -153,7 +153,7 @@ func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
 	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
-		req.Op = cib.OpReplace // OpModify cannot add or remove the constraint's rule
+		req.Op = cib.OpReplace // replace the old constraint, because OpModify cannot add or remove its rule
 	}
 	return k.write(req)
 }

@@ -78,8 +78,8 @@ func primitivesOf(r *status.Resource) []*status.Resource {
 	return out
 }
 
-// listOperations lists the operation history: all of it, or only the operations since the resource
-// was last stopped.
+// listOperations prints the operation history. For --list-operations, it prints only the operations
+// since each resource last started.
 func (k *invocation) listOperations() error {
 	list := document.New("operations")
 	for state := range document.Children(document.Child(k.c.Root, "status"), "node_state") {
@@ -109,7 +109,8 @@ func (k *invocation) listOperations() error {
 
 func (k *invocation) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
-	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old history entries use the operation key as their ID
+	// In old history entries, the operation key is stored only as the ID.
+	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op))
 	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
 	changed, took := "", document.Get(op, "exec-time")
 	if sec, err := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64); err == nil && sec > 0 {

@@ -20,8 +20,8 @@ import (
 // writeTimeout limits the duration of a CIB write that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
-// restartTarget returns the resource that a restart must stop. If the restart is limited
-// to one node, it also returns that node.
+// restartTarget returns the resource to stop and start for a restart, which may be the clone or bundle
+// that contains the named resource. If the restart is limited to one node, it also returns that node.
 func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	top := k.r
 	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
@@ -93,9 +93,9 @@ func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *sta
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
-// restartOn bans a clone or bundle from a node until the resource has stopped there. The ban has
-// its own ID, so that it does not replace an administrator's ban. If the ban is left behind,
-// crm_resource --clear removes it.
+// restartOn restarts a clone or bundle on one node. It bans the resource from the node, waits for it
+// to stop there, and removes the ban. The ban has a special ID, so that it does not overwrite one that
+// an administrator created. If the tool fails to remove the ban, crm_resource --clear does so.
 func (k *invocation) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
 	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id,
 		"node", node, "score", "-INFINITY"))
@@ -119,9 +119,9 @@ func (k *invocation) restartOn(ctx context.Context, c crmd.Controller, id, node 
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// runUninterruptibly runs f to completion, even after Ctrl-C. A restart stops a
-// resource by changing the CIB. The tool must learn whether that change was written, and
-// must always revert it. Otherwise the service would stay down.
+// runUninterruptibly runs f to completion, even after Ctrl-C. It is used for the CIB writes that stop
+// a resource and start it again during a restart. If one of those writes were interrupted, the
+// resource could stay stopped.
 func (k *invocation) runUninterruptibly(f func() error) error {
 	interruptible := k.ctx
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)

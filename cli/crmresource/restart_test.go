@@ -74,7 +74,7 @@ func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 	}
 }
 
-func TestRestartFailsWhereResourceIsNotRunning(t *testing.T) {
+func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
 	if _, code := newRunningFixture(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
 	}

@@ -30,8 +30,8 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_resource", Short: "query and manage resources", Run: Run}}
 }
 
-// A verb is one of the tool's commands. The CIB is loaded before the command runs, unless
-// needsNoCIB is set.
+// A verb is one of crm_resource's commands, such as --move. The CIB is loaded before the command runs,
+// unless needsNoCIB is set.
 type verb struct {
 	run             func(*invocation) error
 	needRsc         bool // --resource is required
@@ -41,7 +41,8 @@ type verb struct {
 	// anyInstance is true if it does not matter which clone instance the command acts on. The user
 	// may then write "db" instead of "db:0", even for a globally unique clone.
 	anyInstance bool
-	// edits is set if the command computes a change from the configuration that it reads.
+	// The edits flag is set if the command changes the configuration based on what it reads. Such a
+	// command needs an up-to-date copy of the CIB.
 	edits bool
 }
 
@@ -314,8 +315,8 @@ func (k *invocation) do(v verb) error {
 	return k.runAndConfirm(v)
 }
 
-// runAndConfirm runs a command. If an editing command finds nothing to change, the CIB must still
-// acknowledge the configuration that the command has found.
+// runAndConfirm runs a command. If an editing command finds nothing to change, runAndConfirm sends an
+// empty write in its place. [cibsource.Confirm] explains why.
 func (k *invocation) runAndConfirm(v verb) error {
 	if err := v.run(k); err != nil || !v.edits || k.written {
 		return err

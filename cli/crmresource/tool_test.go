@@ -88,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestCloneAttributeUpdateGoesToOverridingChild(t *testing.T) {
+func TestSettingCloneAttributeUpdatesChildThatHasItsOwnValue(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -105,7 +105,7 @@ func TestRecursiveOptionAlsoChangesDependentResources(t *testing.T) {
 	}
 }
 
-func TestNewValueIsNotAddedToASetWithARule(t *testing.T) {
+func TestNewValueIsNotAddedToRuleBasedAttributeSet(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r night --meta -p priority -v 5")
 	if v, set := b.value("night", "priority"); v != "5" || set == "at-night" {
@@ -169,7 +169,7 @@ func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	}
 }
 
-func TestUniqueCloneChildNeedsNoInstanceNumber(t *testing.T) {
+func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")

@@ -137,8 +137,8 @@ func (k *invocation) whyNot(r *status.Resource) {
 	}
 }
 
-// reasons explains why a resource cannot run, listing the causes that apply on every node. It uses
-// only information from the CIB.
+// reasons returns the causes that prevent a resource from running on any node, such as
+// target-role=Stopped. It uses only information from the CIB.
 func (k *invocation) reasons(r *status.Resource) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }

@@ -41,7 +41,8 @@ func (c *invocation) enterShell(how string) error {
 	c.printInstruction("Press Ctrl+D to exit the crm_shadow shell")
 	cmd := exec.Command(shell) //nolint:gosec,noctx // the user chooses the program and decides when it exits
 	if filepath.Base(shell) == "bash" {
-		cmd.Args = append(cmd.Args, "--norc", "--noprofile") // the startup files would override the prompt
+		// Skip bash's startup files, which would override our prompt.
+		cmd.Args = append(cmd.Args, "--norc", "--noprofile")
 	}
 	cmd.Env = append(os.Environ(), "PS1="+c.prompt(), "CIB_shadow="+c.name)
 	return c.runInteractive(cmd, "Failed to launch shell '"+shell+"'")

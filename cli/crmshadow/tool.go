@@ -23,7 +23,7 @@ func Tools() []cli.Tool {
 
 // An invocation is one run of crm_shadow.
 type invocation struct {
-	io, real *cli.IO // the second IO ignores CIB_shadow and so accesses the cluster
+	io, real *cli.IO // "real" is the same environment without CIB_shadow, for accessing the cluster
 	out      *output.Report
 	verb     string
 	name     string // the name of the copy to operate on

@@ -111,8 +111,9 @@ func (c *invocation) modifyTicket(ctx context.Context) error {
 // replaceTries limits how often a replacement is repeated because of concurrent changes.
 const replaceTries = 20
 
-// replaceTicket deletes attributes, which requires replacing the ticket's whole state. The
-// replacement applies only to the state that was read, so that it cannot undo a revocation.
+// replaceTicket deletes attributes of a ticket, which can only be done by replacing the whole
+// ticket_state element. The write fails if the element has changed since it was read, and is then
+// recomputed. Otherwise the write could undo a concurrent revocation.
 func (c *invocation) replaceTicket(ctx context.Context) error {
 	for range replaceTries {
 		recorded := c.storedStates()
@@ -137,7 +138,8 @@ func (c *invocation) replaceTicket(ctx context.Context) error {
 	return exit.Errorf(exit.Old, "Could not modify ticket: it keeps being changed concurrently; try again")
 }
 
-// exactPath returns an XPath expression that matches a ticket only while its attributes are unchanged.
+// exactPath returns an XPath expression that matches a ticket_state element only if it has exactly the
+// attributes and values of the given element.
 func exactPath(ticket *etree.Element) string {
 	var path strings.Builder
 	fmt.Fprintf(&path, "/cib/status/tickets/ticket_state[count(@*)=%d]", len(ticket.Attr))

@@ -75,8 +75,8 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	c.out.Flags(fs)
 }
 
-// verbs maps each command to its implementation. If the user gives no command, the entry with the
-// empty key is used. That entry changes a ticket's attributes.
+// verbs maps each command to its implementation. The entry with the empty key is the default command,
+// which changes a ticket's attributes.
 var verbs = map[string]struct {
 	run      func(*invocation, context.Context) error
 	noTicket exit.Code // the exit code if --ticket is required but missing
@@ -106,7 +106,7 @@ func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 		return cibsource.Failed("Could not connect to the CIB", err)
 	}
 	defer func() { _ = c.store.Close() }()
-	if c.verb == "cleanup" && !c.force { // the check for a grant needs the latest state
+	if c.verb == "cleanup" && !c.force { // --cleanup refuses to delete a granted ticket, so it needs an up-to-date CIB
 		if err := cibsource.Sync(ctx, c.store, "crm_ticket"); err != nil {
 			return cibsource.Failed("Could not clean up ticket", err)
 		}

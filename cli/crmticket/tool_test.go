@@ -144,7 +144,7 @@ func TestTicketIsGrantedWithAttributes(t *testing.T) {
 	}
 }
 
-func TestAttributesAreChangedAndDeleted(t *testing.T) {
+func TestTicketAttributesCanBeChangedAndDeleted(t *testing.T) {
 	b := newFixture(t)
 	for _, c := range []struct {
 		args string

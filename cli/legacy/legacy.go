@@ -45,7 +45,7 @@ var daemons = []program{
 	{"pacemaker-fenced", "Parameters that every fence device has", options.Fenced},
 }
 
-// build is printed in version strings where Pacemaker prints its commit hash.
+// build is the text that version strings show in place of Pacemaker's commit hash.
 const build = "quorate-" + cli.Release
 
 func (p program) run(io *cli.IO, args []string) int {

@@ -19,9 +19,9 @@ import (
 // such as pcs validate each result against them and reject unknown attributes.
 const schemaDir = "/usr/share/pacemaker/api"
 
-// addedIn records when attributes were added to the XML output. For example, 28 means that an
-// attribute first appeared in API version 2.28. Only attributes newer than 2.25 (Pacemaker 2.1.5)
-// are listed.
+// addedIn records the API version in which each XML attribute first appeared, by element and attribute
+// name. The number is the minor version, so 28 means 2.28. Attributes that already existed in 2.25
+// (Pacemaker 2.1.5) are not listed.
 var addedIn = map[string]map[string]int{
 	"resource":         {"maintenance": 28, "description": 29, "removed": 41},
 	"group":            {"maintenance": 28, "description": 29},
@@ -31,9 +31,9 @@ var addedIn = map[string]map[string]int{
 	"cluster_options":  {"fencing-enabled": 42, "fencing-timeout-ms": 42},
 }
 
-// newestSchemaVersion returns the highest minor version among the output schemas in a directory. If
-// the directory has no schemas, clients cannot validate anything. The result is then high enough to
-// allow every attribute.
+// newestSchemaVersion returns the highest minor version among the XML output schemas in a directory.
+// If there are no schemas, it returns math.MaxInt, which allows every attribute. That is safe, because
+// clients then have no schema to validate the output against.
 func newestSchemaVersion(dir string) int {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.rng")) // the pattern is valid
 	schemaName := regexp.MustCompile(`-2\.(\d+)\.rng$`)

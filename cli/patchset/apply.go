@@ -70,9 +70,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// isNativeFormat reports whether a patchset has the format of package cib/patch, which earlier
-// versions of our crm_diff wrote. Pacemaker's format lists all deletions first, so a deletion after
-// any other change indicates the native format.
+// isNativeFormat reports whether a patchset is in the format of package cib/patch instead of
+// Pacemaker's format. Earlier versions of our crm_diff wrote such patchsets. They are recognized by a
+// deletion that follows another kind of change, because Pacemaker always lists deletions first.
 func isNativeFormat(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -120,7 +120,7 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	case "move":
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
-		parent.AddChild(target) // park the target at the end until Apply inserts it at its final position
+		parent.AddChild(target) // move the element to the end for now; Apply later puts it in its final position
 		return placement{parent, max(position, 0), target}, nil
 	case "create":
 		if what := childTokens(change); isElement && len(what) > 0 {

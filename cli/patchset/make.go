@@ -58,8 +58,9 @@ const (
 type maker struct {
 	anyOrder        bool
 	deletes, others []*etree.Element
-	modified        map[*etree.Element]*etree.Element // the attribute change of each modified element
-	state           map[etree.Token]state
+	// The modified map links each element whose attributes changed to its <change> element.
+	modified map[*etree.Element]*etree.Element
+	state    map[etree.Token]state
 }
 
 func appendStep(path string, t etree.Token) string {
@@ -91,9 +92,10 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// detectMove reports whether an item has moved from old[i] to a different position at now[j]. A
-// moved item is then marked as skipped in the list in which it comes later. Without that mark, the
-// siblings that it passed would appear to have moved too.
+// detectMove reports whether an item's position differs between the old list, where it has index i,
+// and the new list, where it has index j. If so, it sets the item's skip flag in the list where its
+// position is higher. Later comparisons then ignore the item, so that its siblings do not appear to
+// have moved too.
 func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {

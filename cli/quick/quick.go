@@ -50,8 +50,9 @@ func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) 
 		signal.Reset(syscall.SIGTERM, syscall.SIGINT)
 	}
 	if tool.Brief {
-		// A brief tool does one thing at a time. With a single processor, gRPC's goroutines
-		// hand over to each other without waking threads, which saves a tenth of the CPU time.
+		// Use one processor, because a short-lived tool does only one thing at a time. gRPC's
+		// goroutines can then switch without waking other threads, which saves a tenth of the CPU
+		// time.
 		runtime.GOMAXPROCS(1)
 	} else {
 		delayFirstGC()

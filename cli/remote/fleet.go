@@ -85,8 +85,8 @@ func (f Fleet) ReadFile(ctx context.Context, node, path string) (string, error) 
 	return text, err
 }
 
-// writeScript writes its standard input to a file. It checks the size of the data, because
-// a lost connection looks like the end of the input.
+// writeScript is a shell script that writes its standard input to a file. It verifies that the
+// expected number of bytes arrived, because a lost connection looks like a normal end of input.
 const writeScript = `f=$(realpath -m "$QUORATE_ROOT$1")
 mkdir -p "${f%/*}/"
 t=$(mktemp "$f.XXXXXX")

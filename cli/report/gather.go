@@ -147,7 +147,7 @@ func unpack(r io.Reader, dir string) error {
 	for t := tar.NewReader(r); ; {
 		head, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			_, err := io.Copy(io.Discard, r) // the sender's error, if any, arrives after the archive
+			_, err := io.Copy(io.Discard, r) // read to the end, because an error from the sender is reported only there
 			return err
 		}
 		if err != nil {

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// daemonOrder lists the daemons in start order, each with the offset of its metrics port from the
-// base port. The controller has offset 0, because dashboards made for ha_cluster_exporter scrape
-// the base port.
+// daemonOrder lists the daemons in start order. Each daemon's metrics port is the base port plus the
+// offset given here. The controller uses the base port itself, because dashboards made for
+// ha_cluster_exporter scrape that port.
 var daemonOrder = []struct {
 	name   string
 	metric int

@@ -143,7 +143,7 @@ func TestDeadDaemonIsRestarted(t *testing.T) {
 	}
 }
 
-func TestFencedControllerStaysStopped(t *testing.T) {
+func TestControllerIsNotRestartedAfterFatalExit(t *testing.T) {
 	t.Setenv("RUN_TEST_DIES", "crmd")
 	t.Setenv("RUN_TEST_CODE", "100")
 	lines, notes, code := runNode(t, "--only", "messagingd,crmd")

@@ -47,7 +47,7 @@ type child struct {
 	hangLimit   time.Duration // maximum time between watchdog pings
 
 	stop  chan struct{} // closed to stop the child permanently
-	final chan struct{} // closed when the child has exited and must not be restarted
+	final chan struct{} // closed when the daemon exits with a code that forbids a restart
 	done  chan struct{} // closed when supervise has returned
 }
 
@@ -115,8 +115,8 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
-	// Lock the goroutine to its thread to keep the thread alive. The kernel sends the
-	// parent-death signal to the child as soon as the thread that forked it exits.
+	// Keep this OS thread alive by locking the goroutine to it. Linux sends a child its parent-death
+	// signal when the forking thread exits, even if the parent process is still running.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff

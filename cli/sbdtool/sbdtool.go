@@ -26,8 +26,8 @@ import (
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
-	// exitFailUnit is an exit code for an ExecCondition command. It makes systemd mark the
-	// unit as failed, whereas exit code 1 would only skip the unit.
+	// exitFailUnit is the exit code that makes systemd mark a unit as failed when this tool runs as
+	// the unit's ExecCondition. With exit code 1, systemd would just skip the unit.
 	exitFailUnit = 255
 )
 
@@ -166,7 +166,8 @@ func (t *tool) checkCoexistence() error {
 	if err := errors.Join(err1, err2); err != nil {
 		return exit.Errorf(exitFailUnit, "%v", err)
 	}
-	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 { // set by a drop-in file of the unit
+	// If the sbd settings file names no disks, a systemd drop-in file may have set SBD_DEVICE.
+	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 {
 		its = sbd.Variables{"SBD_DEVICE": devices}
 	}
 	runs, remarks := sbd.Beside(its, ours)

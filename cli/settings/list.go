@@ -38,7 +38,7 @@ var (
 	}
 )
 
-// OfResource lists the kinds of options that can appear in meta_attributes.
+// OfResource lists the kinds of options that can be set as meta attributes of a resource.
 var OfResource = []options.Kind{options.OfPrimitive, options.OfCollection}
 
 // Doubt checks a new value for an option. It returns a warning if the setting will not have the
@@ -101,8 +101,8 @@ func describeValuesAndDefault(o *options.Option) string {
 	return strings.Join(words, ", ")
 }
 
-// extraNotes returns remarks to append to an option's description. They say if Pacemaker 3 renamed
-// the option, and if the option has no effect.
+// extraNotes returns sentences to append to an option's description. One gives the option's name in
+// Pacemaker 3, if that differs. The other explains why the option has no effect, if that is the case.
 func extraNotes(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {
@@ -173,7 +173,7 @@ func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 			p := document.Add(params, "parameter", "name", o.Name)
 			text := o.Text
 			if o.Advanced {
-				text = "*** Advanced Use Only *** " + text // clients search for this marker
+				text = "*** Advanced Use Only *** " + text // clients recognize advanced options by this text
 			}
 			long := strings.TrimSpace(text + ". " + extraNotes(o))
 			if len(o.Values) > 0 {

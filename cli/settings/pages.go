@@ -75,8 +75,8 @@ func describeAcceptedValues(o *options.Option, quote string) string {
 	return string(o.Type)
 }
 
-// Manual returns the manual page of all options in man(7) format, including the hand-written
-// sections in head.
+// Manual returns the manual page that lists all options, in man(7) format. The argument holds the
+// page's introductory sections, which are inserted before the options.
 func Manual(head string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH QUORATE\\-OPTIONS 7 \"\" \"Quorate %s\" \"Quorate\"\n", cli.Release)

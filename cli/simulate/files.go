@@ -27,16 +27,17 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// textOutput buffers output and flushes it before each error and at the end, so that standard
-// output and standard error stay in order when they are combined.
+// textOutput is a buffer for crm_simulate's text output. It is flushed before each error and at the
+// end, so that the lines stay in order if standard output and standard error are combined.
 type textOutput struct {
 	simulate.TextOutput
 
 	out, err io.Writer
 }
 
-// Error implements [simulate.Output]. If a list header is still waiting for its first
-// item, the error is printed before the header, as in Pacemaker's crm_simulate.
+// Error implements [simulate.Output]. It flushes the buffered output and then prints the error. The
+// header of a list that has no items yet is not flushed, so it appears after the error, as in
+// Pacemaker's crm_simulate.
 func (t *textOutput) Error(line string) {
 	_, _ = io.WriteString(t.out, t.TakeItems())
 	_, _ = io.WriteString(t.err, quote.Line(line)+"\n")
@@ -140,9 +141,9 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// withOriginalSchema prepares a simulated CIB for saving. The configuration was upgraded to the
-// newest schema for the scheduler. withOriginalSchema restores the configuration from before the
-// upgrade, so that older tools and nodes can read the saved file.
+// withOriginalSchema returns a simulated CIB in the form in which it should be saved. The simulation
+// upgrades the configuration to the newest schema, which older tools and nodes cannot read. The result
+// therefore combines the original configuration with the simulated status.
 func (f *flags) withOriginalSchema(root *etree.Element) *etree.Element {
 	if f.original == nil || document.Get(f.original, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root

@@ -25,9 +25,8 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// Drop the warning about ACLs that the schema upgrade produces. The warning does not apply,
-	// because the cluster enforces ACLs on the stored CIB and not on the upgraded copy. It would
-	// also make crmsh refuse to commit.
+	// Drop the schema upgrade's warning about ACLs, which would make crmsh refuse to commit. The
+	// warning concerns only the upgraded copy, and the cluster enforces ACLs on the stored CIB.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

@@ -29,7 +29,8 @@ func (f *flags) defineWhyFlag(fs *pflag.FlagSet) {
 func (f *flags) explain(root *etree.Element) error {
 	o := f.o
 	o.Simulate, o.Process, o.Scores, o.Utilization, o.Quiet = false, false, false, false, true
-	if _, err := simulate.Simulate(root, o); err != nil { // only injects the events
+	// With the options above, this only injects the events into the CIB.
+	if _, err := simulate.Simulate(root, o); err != nil {
 		return exit.Errorf(exit.DataErr, "crm_simulate: %s", err)
 	}
 	in := sched.Input{CIB: root, Now: f.o.Now, Sanitized: f.o.Sanitized, TransitionID: 1}

@@ -25,7 +25,8 @@ func (v *View) writeUnusableDaemons(s sink) {
 	s.End()
 }
 
-// writeOutdatedCIB explains why the DC recovers nothing although it has quorum.
+// writeOutdatedCIB writes the "Recovery Blocked" section if the DC's CIB may be outdated. In that
+// state the DC does not start, promote or fence anything, even with quorum.
 func (v *View) writeOutdatedCIB(s sink) {
 	dc := v.Cluster.DC
 	if dc == nil || dc.Attrs[crmd.AttrOutdatedCIB] == "" {

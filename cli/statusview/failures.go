@@ -24,9 +24,9 @@ func (v *View) shownFailures() []*status.FailedOp {
 	return v.filterSelected(show.ShownFailures(v.Cluster))
 }
 
-// probesMissingAgentEverywhere returns the probes that found an agent or service missing, but only
-// if it is missing on every online node. A resource that is installed on at least one node can
-// still run, so its probes are not shown as failures.
+// probesMissingAgentEverywhere returns the failed probes of resources whose agent or service is
+// missing on every online node. Other probes with a "not installed" result are not shown as failures,
+// because the resource can still run on another node.
 func (v *View) probesMissingAgentEverywhere() []*status.FailedOp {
 	reported := show.ShownFailures(v.Cluster)
 	type place struct {
@@ -150,8 +150,8 @@ func (v *View) writeFenceEvents(s sink, header, state string) {
 	s.End()
 }
 
-// fenceEvents returns the fencing events in one state, such as "failed". If the same request was
-// repeated, only the newest event is returned, unless FullFencing is set.
+// fenceEvents returns the fencing events that are in the given state, such as "failed". Repeated
+// requests of the same kind are reduced to the newest one, unless the FullFencing option is set.
 func (v *View) fenceEvents(state string) []crmd.FenceEvent {
 	type kind struct{ target, action, client, origin, delegate string }
 	seen := map[kind]bool{}
@@ -245,8 +245,8 @@ type Ban struct {
 	Promoted     bool // the ban applies only to the promoted role
 }
 
-// Bans lists the location constraints that give a node a negative score. A rule-based constraint is
-// listed only while its rule is true, and the rule's ID is used as the ban's ID.
+// Bans returns the location constraints that give a node a negative score. A constraint with a rule is
+// included only while the rule is true, and is listed under the rule's ID.
 func Bans(c *status.Cluster) []Ban {
 	var out []Ban
 	for _, l := range sched.ReadRelations(c).Locations(nil) {

@@ -56,8 +56,9 @@ func (v *View) shutdownBlockersText(n *status.Node) string {
 	return "waiting for " + strings.Join(list, "; ")
 }
 
-// whyRunning describes a resource that delays a node's shutdown, with advice if its stop failed. It returns
-// "" for an unmanaged resource, which may keep running.
+// whyRunning returns the text for a resource that a node's shutdown is waiting for. If the resource
+// failed to stop, the text includes advice. The result is otherwise "" for an unmanaged resource,
+// because the shutdown does not wait for it.
 func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 	for _, f := range v.Cluster.Failed {
 		if f.Rsc == r && f.Node == n && f.Task == "stop" {

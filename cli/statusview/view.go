@@ -37,7 +37,7 @@ type Options struct {
 	Descriptions bool
 }
 
-// A Daemon is the state of the local stack, shown in the first line of the output.
+// A Daemon describes the state of this node's cluster daemons, for the first line of the output.
 type Daemon struct {
 	State   string // such as "running"
 	Updated time.Time

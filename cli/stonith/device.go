@@ -60,7 +60,7 @@ func localDevices(ctx context.Context, io *cli.IO) ([]fencing.Device, error) {
 	}
 	var self crmd.Status
 	if c, err := cibsource.Controller(io); err == nil {
-		self, _ = c.Status(ctx) // on failure, node-specific parameters are omitted
+		self, _ = c.Status(ctx) // if this fails, the node name is empty and node-specific parameters are left out
 		_ = c.Close()
 	}
 	return fencing.Registered(root, time.Now(), self.Node), nil
@@ -145,13 +145,14 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	}
 	res := localAgents(io).Call(ctx, fence.Call{
 		Agent: o.agent, Params: params, Action: "validate-all", Timeout: o.agentTimeout(),
-		Target: "node1", // agents require a target; the cluster supplies the real one when it fences
+		Target: "node1", // a dummy value, because agents require a target even for validation
 	})
 	valid := res.Status == agents.StatusDone && res.Exit == agents.OK
 	if o.as == "xml" {
 		e := document.New("validate", "agent", o.agent, "valid", map[bool]string{true: "true", false: "false"}[valid])
 		if !valid {
-			// pcs displays the text of the output element.
+			// Put the reason into the <output> element, because pcs shows that element's text to the
+			// user.
 			said := cmp.Or(exec.Printable(res.Stderr), res.Reason)
 			document.Add(document.Add(e, "command", "code", "1"), "output", "source", "stderr").SetText(said)
 		}

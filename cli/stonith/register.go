@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// registeredDescription marks the fence devices that stonith_admin --register creates. The tool
-// replaces and deletes only such devices, because Pacemaker's stonith_admin never changes
-// configured resources.
+// registeredDescription is the description that marks a fence device as created by stonith_admin
+// --register. The tool replaces or deletes only devices with this mark. Like Pacemaker's
+// stonith_admin, it never changes a device that an administrator configured.
 const registeredDescription = "registered by stonith_admin"
 
 // lastLevel is the highest index of a fencing level.

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-func TestDevicesAndLevelsAreRegistered(t *testing.T) {
+func TestFenceDevicesAndLevelsCanBeRegistered(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cib.xml")
 	if err := os.WriteFile(file, []byte(devices), 0o600); err != nil {
 		t.Fatal(err)

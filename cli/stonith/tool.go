@@ -209,7 +209,8 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	case ok && strings.Contains(why, "no fence device"): // a DC that runs an older release reports the cause only as text
+	// A DC of an older release sends no cause code, so match its error text.
+	case ok && strings.Contains(why, "no fence device"):
 		code = exit.NoSuch
 	}
 	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't " + verb + " " + o.arg + ": " + why}
@@ -230,7 +231,7 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
 		if e.State == "success" && (e.Action == "on") != (action == "on") {
-			break // the opposite action succeeded more recently, so older events do not count
+			break // the node's power state was reversed later, so older events no longer apply
 		}
 		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
 			return true, nil
@@ -327,8 +328,8 @@ func (o *options) showLastFenced(ctx context.Context, io *cli.IO, c crmd.Control
 	return nil
 }
 
-// showHistory shows the latest successful fencing of the target, or all events with --verbose. With --cleanup
-// it clears the history instead.
+// showHistory prints the target's latest successful fencing event, or all its events if --verbose is
+// given. If --cleanup is given, it clears the history instead.
 func (o *options) showHistory(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	if o.cleanup {
 		if !o.quiet && o.as != "xml" {

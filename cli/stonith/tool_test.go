@@ -108,7 +108,7 @@ func TestStonithAdmin(t *testing.T) {
 	for _, tc := range []struct {
 		args string
 		code exit.Code
-		want string // a suffix of the output, or a substring of XML output
+		want string // text that the output must end with; XML output need only contain it
 	}{
 		{"--history * --verbose", exit.OK, "2 events found"},
 		{"--cleanup --history node1", exit.OK, "cleaning up fencing-history for node node1"},

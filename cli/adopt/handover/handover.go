@@ -56,8 +56,8 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent filters a list of node names. It keeps the nodes that are offline, pending, unclean or
-// unknown.
+// Absent returns those of the given nodes that are not fully online: the nodes that are offline,
+// pending, unclean or unknown to the CIB.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)

@@ -26,7 +26,7 @@ type converter struct {
 	root   *etree.Element
 	lines  document.Lines
 	read   map[*etree.Element]map[string]bool // the attributes that the conversion has read
-	usedBy map[*etree.Element]string          // the service that uses each shared resource
+	usedBy map[*etree.Element]string          // maps each shared resource definition to the service that uses it
 }
 
 // Convert converts the cluster.conf in dir. If the conversion fails, the messages in the

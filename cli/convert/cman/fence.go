@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a fence device of the converted cluster. One <fencedevice> element yields several
-// devices if its target nodes need different parameters.
+// A device is a fence device in the converted cluster. If the nodes use one <fencedevice> element with
+// different parameters, each set of parameters becomes a separate device.
 type device struct {
 	*plan.Fence
 	source  *etree.Element
@@ -86,8 +86,8 @@ func (f *fencer) convertNodeMethods(e *etree.Element) bool {
 		uses := f.findAll(method, "device")
 		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
 		for _, use := range uses {
-			// A fencing level turns all of its devices off and then on again, so an explicit "on"
-			// step is not needed.
+			// Skip the method's explicit "on" steps. They are not needed, because a fencing level
+			// already turns all of its devices off and then on again.
 			if f.action(use) == "on" {
 				f.mergeAttributes(use)
 			} else if d := f.addTarget(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {

@@ -22,10 +22,12 @@ const (
 
 func (c *converter) convertServices() {
 	rm := c.section("rm")
-	c.findAll(rm, "resources", "ip") // mark the parent elements as read, so that each unused child gets its own warning
+	// Mark these sections as read, so that warnings name each unused entry instead of the section.
+	c.findAll(rm, "resources", "ip")
 	c.findAll(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
-	// Assign the services' IDs first, so that they keep the names that users know.
+	// Assign IDs to the services before any other object. Otherwise a resource could take the ID that
+	// matches a service's familiar name.
 	named := map[string]*plan.Service{}
 	for _, e := range elements {
 		name := c.requiredText(e, "name")
@@ -172,9 +174,9 @@ func (c *converter) convertDependency(s *plan.Service, e *etree.Element, named m
 	}
 }
 
-// convertExclusive converts rgmanager's exclusive services to utilization attributes.
-// It does not use a negative colocation, which could evict the service that was on the
-// node first.
+// convertExclusive converts rgmanager's exclusive services, which must have a node to themselves. It
+// gives each such service a utilization equal to a node's whole capacity. A negative colocation would
+// not do, because it could evict a service that is already running on the node.
 func (c *converter) convertExclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

@@ -37,7 +37,8 @@ type member struct {
 }
 
 // members returns the resources of a service in start order. Resources marked with
-// __independent_subtree come last, so that restarting them affects no other resource.
+// __independent_subtree are moved to the end. Restarting a group member also restarts all later
+// members, and these resources must restart without affecting the others.
 func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	walk := c.children
 	if e.Tag == "vm" {
@@ -137,7 +138,7 @@ func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element 
 func (c *converter) operations(r *plan.Resource, e, def *etree.Element) {
 	interval := map[string]time.Duration{"IPaddr2": 20 * time.Second, "Filesystem": time.Minute}[r.Type]
 	r.Watch(cmp.Or(interval, 30*time.Second), timeout)
-	r.Stop.OnFail = "block" // corresponds to rgmanager's "failed" state
+	r.Stop.OnFail = "block" // rgmanager also blocked a service after a failed stop, in its "failed" state
 	if c.flag(def, "self_fence", false) {
 		r.Stop.OnFail = "fence"
 	}

@@ -28,13 +28,13 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname is this machine's name. If this machine is a cluster node, the conversion uses
-	// the Devices and Resolve fields to find addresses that heartbeat's files omit.
+	// Hostname is this machine's name. If it names a cluster node, the conversion can fill in the
+	// addresses that heartbeat's files omit, using the Devices and Resolve fields below.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr
-	// If Ping is true, heartbeat's ping nodes affect the placement of services even if
-	// ipfail is not configured.
+	// The Ping flag makes services prefer nodes that can reach heartbeat's ping nodes. Without the
+	// flag, they do so only if ha.cf starts the ipfail program.
 	Ping bool
 }
 

@@ -146,9 +146,9 @@ func (c *converter) resolveOnDevice(device, node string, own bool) string {
 	return ""
 }
 
-// localAddress returns this machine's address on a network device. It prefers an address in the
-// peer's network, and falls back to one in the peer's address family. It takes the first match,
-// because a device's permanent addresses are listed before its floating addresses.
+// localAddress returns this machine's address on a network device. It prefers an address in the same
+// network as the peer, and otherwise uses one of the same IP version. Among equal candidates it takes
+// the first, because permanent addresses are listed before floating ones.
 func (c *converter) localAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {

@@ -14,14 +14,14 @@ import (
 // scores listed before it.
 const (
 	homeScore     = "100"
-	stickiness    = 1000 // counts once for each resource in a service
+	stickiness    = 1000 // multiplied by the number of resources in the service's group
 	handOverScore = "50000"
 	pingScore     = "100000"
-	maxPings      = 9 // with any more ping nodes, their location scores would add up to INFINITY
+	maxPings      = 9 // the scores of 10 ping nodes would add up to INFINITY
 )
 
-// hb_standby and hb_takeover move services by setting transient node attributes. There is one
-// attribute for each preferred node, and it moves all services that prefer that node.
+// hb_standby and hb_takeover move services by setting transient node attributes. Services that prefer
+// the same node share one attribute, so they move together.
 const (
 	// HandOver is the prefix of these attributes. For example, heartbeat-node1 moves the services
 	// that prefer node1.
@@ -47,13 +47,15 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// addPlacement adds location constraints for a service. The service prefers its home node, which is
-// the node that haresources lists for it.
+// addPlacement adds location constraints for a service. One makes the service prefer its home node,
+// which is the node that haresources lists for it. The other is a rule that lets hb_standby and
+// hb_takeover move the service.
 //
-// The rule for hb_standby and hb_takeover never lowers a score, because a node with a negative
-// score could not take over from a dead peer. A restart ends a handover. With automatic failback,
-// the node that released the services must restart. Without failback, the node that received them
-// must restart.
+// The rule raises the score of the receiving node instead of lowering that of the releasing node. A
+// node with a negative score could not take over if its peer died.
+//
+// The rule reads a transient attribute, so a node restart ends its effect. With automatic failback, it
+// reads the attribute of the releasing node. Without failback, it reads that of the receiving node.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

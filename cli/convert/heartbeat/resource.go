@@ -28,9 +28,9 @@ const timeout = 2 * time.Minute
 const packagedServices = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 
-// agentParameters returns the OCF parameter names that correspond to the positional arguments of a
-// heartbeat resource script, such as Filesystem. It also returns how many of the arguments are
-// required.
+// agentParameters maps the positional arguments of a heartbeat resource script, such as Filesystem, to
+// OCF parameters. It returns the parameter names in argument order, and the number of required
+// arguments.
 func agentParameters(name string) (params []string, required int) {
 	needed, optional, _ := strings.Cut(map[string]string{
 		"Filesystem": "device directory | fstype options", "LVM": "volgrpname", "MailTo": "email | subject",

@@ -15,8 +15,8 @@ import (
 // A Plan describes a converted cluster. The zero value is ready to be filled in.
 type Plan struct {
 	Messages []Message
-	// Obstacle says why the converted configuration cannot be installed on this machine. It is
-	// empty if there is no such problem. The configuration can be printed in either case.
+	// The Obstacle field says why the converted configuration cannot be installed on this machine, or
+	// is empty if it can be. An obstacle does not prevent printing the configuration.
 	Obstacle string
 
 	Nodes []Node
@@ -29,9 +29,9 @@ type Plan struct {
 	Clones   []*Resource
 	Fences   []*Fence
 	Levels   []FenceLevel
-	Slots    int // the number of services that each node can run; 0 means unlimited
-	// Existing is the old cluster's CIB, or nil. If it is set, that CIB is used instead of a
-	// generated one.
+	Slots    int // each node's utilization capacity, of which a normal service uses 1; 0 means unlimited
+	// The Existing field holds the old cluster's CIB, if it had one. That CIB is then used instead of
+	// a generated one.
 	Existing *etree.Element
 
 	ids idSet
@@ -120,8 +120,8 @@ type Service struct {
 	Members   []*Resource
 	Meta      Settings
 	Locations []Location
-	After     string // the id of a service that starts first
-	Soft      bool   // this service keeps running if the service named in After stops
+	After     string // the ID of a service that must start before this one
+	Soft      bool   // if true, stopping the service named in the After field does not stop this one
 	Slots     int
 }
 

@@ -22,9 +22,9 @@ const (
 
 const (
 	minVoters = 3
-	// These are ticket lease lengths in seconds. Booth requires all of its retries to fit into half
-	// a lease. With booth's default retry settings, a lease must therefore be at least longLease.
-	// [Config.Text] supports leases as short as minLease by configuring faster retries.
+	// These are ticket lease lengths in seconds. Booth requires all of its retries to fit into half a
+	// lease. longLease is the shortest lease for which booth's default retry settings meet that
+	// requirement. For leases down to minLease, [Config.Text] configures faster retries.
 	minLease, longLease = 20, 120
 )
 

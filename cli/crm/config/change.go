@@ -18,9 +18,9 @@ import (
 func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
-// ModifyGroup adds a resource to a group or removes it, depending on whether verb is "add" or
-// "remove". If neighbor names a group member, the resource is inserted next to that member, and
-// position must be "before" or "after".
+// ModifyGroup adds a resource to a group or removes it. The verb is "add" or "remove". To insert the
+// resource at a particular place, set position to "before" or "after", and neighbor to the ID of a
+// group member.
 func (c *Config) ModifyGroup(group, verb, rsc, position, neighbor string) error {
 	g, ok := c.Find(group)
 	switch {

@@ -19,8 +19,8 @@ func View(root *etree.Element) *Config {
 	return &Config{base: root, root: root}
 }
 
-// Between returns a Config that represents the change from the first document to the
-// second. The Config may be read or rebased, but not edited.
+// Between returns a Config whose pending change turns the first document into the second. The caller
+// may read or rebase the Config, but must not edit it.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
 // Rebase applies the changes in c to a newer document and returns the result and any

@@ -21,7 +21,7 @@ import (
 type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
-	// provider returns the provider of an agent for which only the type is given.
+	// provider looks up the OCF provider of an agent when the user types only the agent's type.
 	provider func(string) string
 
 	objects map[string]*etree.Element // objects by ID; nil if the index must be rebuilt
@@ -138,9 +138,9 @@ func Sort(list []grammar.Object) {
 	})
 }
 
-// Document returns a CIB that contains only the listed objects. A nested resource is included
-// together with its enclosing group or clone. If the second argument is true, Document includes the
-// whole configuration.
+// Document builds a CIB that contains only the listed objects. If a listed resource is in a group or
+// clone, the whole group or clone is included. If the second argument is true, the CIB contains the
+// entire configuration.
 func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	root := document.New("cib")
 	root.Attr = slices.Clone(c.root.Attr)
@@ -272,8 +272,8 @@ func (c *Config) taken(id string) bool {
 	return c.ids[id]
 }
 
-// isReference reports whether an element's id attribute refers to another element instead
-// of identifying the element itself.
+// isReference reports whether an element is a reference, such as <resource_ref>. The id attribute of
+// such an element holds the ID of another element.
 func isReference(e *etree.Element) bool {
 	switch e.Tag {
 	case "resource_ref", "obj_ref", "role_ref", grammar.Member:

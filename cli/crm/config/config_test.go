@@ -105,9 +105,9 @@ func runCommands(c *Config, text string) error {
 	return c.Define(list)
 }
 
-// TestFormattedConfigurationParsesBack formats a set of objects, parses the text into an empty configuration, and
-// compares the two.
-func TestFormattedConfigurationParsesBack(t *testing.T) {
+// TestConfigurationSurvivesFormattingAndReparsing formats a set of objects, parses the text into an
+// empty configuration, and compares the two.
+func TestConfigurationSurvivesFormattingAndReparsing(t *testing.T) {
 	c := begin(t)
 	err := c.Update(mustRead(t, c, `
 node alpha attributes rack=a utilization cpu=4

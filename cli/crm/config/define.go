@@ -84,9 +84,9 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// replace puts the element e in the place of old. The descendants of e inherit the IDs of their
-// predecessors. If a member of the old group or clone is not listed in e, that member becomes a
-// top-level resource.
+// replace replaces an object's old element with the new element e. The descendants of e reuse the IDs
+// of the corresponding old elements. If e is a group or clone that no longer lists one of its old
+// members, that member becomes a top-level resource.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
@@ -123,9 +123,9 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// resolveIDRefs lets the user refer to a set by the ID of the object that contains the set. For
-// example, <meta_attributes id-ref="web"/> names the primitive web. resolveIDRefs changes the
-// id-ref to the ID of web's first meta_attributes element.
+// resolveIDRefs rewrites each id-ref that names an object instead of an attribute set. For example, if
+// web is a primitive, <meta_attributes id-ref="web"/> is changed to refer to web's first
+// meta_attributes element.
 func (c *Config) resolveIDRefs(e *etree.Element) {
 	for x := range document.All(e, "") {
 		ref := document.Get(x, "id-ref")
@@ -182,9 +182,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// findMatchingSet finds the node's existing attribute set into which a new set should be merged.
-// The two sets must have the same rule. It returns nil if no set matches. Merging ensures that
-// defining a node twice does not duplicate its sets.
+// findMatchingSet returns the node's attribute set that has the same tag, id-ref and rule as a new
+// set, or nil if there is none. The caller merges the new set into the result, so that defining a node
+// twice does not duplicate its sets.
 func findMatchingSet(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
 		if document.Get(have, "id-ref") == document.Get(set, "id-ref") &&

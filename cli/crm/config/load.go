@@ -73,8 +73,8 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 // nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
 func (c *Config) Update(list []grammar.Object) error { return c.apply(list, true) }
 
-// apply adds or replaces objects. If the argument merge is true, option sets and nodes
-// keep the values that the new objects do not mention.
+// apply adds the listed objects, replacing any that have the same IDs. If merging is requested, option
+// sets and nodes are not replaced: they keep any values that the new definitions omit.
 func (c *Config) apply(list []grammar.Object, merge bool) error {
 	before := document.Clone(c.root)
 	list = flatten(list)
@@ -179,12 +179,12 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// Push makes the configuration contain exactly the listed objects. Unchanged objects are not
-// touched, so their resources keep running. Option sets, such as the cluster properties, are
-// merged: an option that the list omits keeps its value.
+// Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched,
+// so their resources keep running. Option sets, such as the cluster properties, are merged: an option
+// that the list omits keeps its value.
 //
-// Nodes that the list omits are deleted only if the second argument is true. Deleting a node is
-// rarely wanted: the cluster adds the node again, without its attributes.
+// Nodes are an exception: a node that is not listed is kept, unless the second argument is true.
+// Deleting it is rarely useful, because the cluster would add the node again without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -222,8 +222,9 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	return nil
 }
 
-// Exchange applies the result of an editor or a filter. The first list is what the editor received,
-// and the second list is what it returned. Objects that are only in the first list are deleted.
+// Exchange applies the changes that the user made in an editor or with a filter command. The first
+// list holds the objects before the edit, and the second holds them afterward. Objects that are
+// missing from the second list are deleted.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	if err := c.apply(list, false); err != nil {

@@ -13,11 +13,12 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// resourceAttributes lists the constraint attributes that name a resource, such as rsc. Each entry
-// includes the attributes that qualify the resource, such as rsc-role.
+// resourceAttributes lists the XML attributes with which constraints name a resource, such as rsc.
+// Each entry also lists the attributes that give the resource's role or action, such as rsc-role.
 var resourceAttributes = []struct {
 	tag, attr string
-	more      []struct{ set, attr string } // each related attribute's name in a resource set and in the constraint
+	// These are the names of the role or action attribute in a resource set and in a simple constraint.
+	more []struct{ set, attr string }
 }{
 	{"rsc_location", "rsc", nil},
 	{"rsc_ticket", "rsc", []struct{ set, attr string }{{"role", "rsc-role"}}},
@@ -89,8 +90,8 @@ func (c *Config) simplifyConstraint(con *etree.Element) {
 	}
 }
 
-// isParallelPair reports whether the first two resource references are in the same
-// non-sequential set.
+// isParallelPair reports whether the first two resource references belong to the same resource set,
+// and that set has sequential=false.
 func isParallelPair(refs []*etree.Element) bool {
 	return len(refs) > 1 && refs[0].Parent() == refs[1].Parent() && document.Get(refs[0].Parent(), "sequential") == "false"
 }
@@ -117,8 +118,8 @@ func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 	c.invalidate()
 }
 
-// dropDangling deletes an object, such as a constraint, because the resources that it refers to
-// have been deleted. It records a message that tells the user about the deletion.
+// dropDangling deletes a constraint or similar object whose resources no longer exist. It also records
+// a note that tells the user about the deletion.
 func (c *Config) dropDangling(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
@@ -226,8 +227,8 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects except the nodes. Erase(true) does the opposite and removes only the
-// nodes.
+// Erase removes all objects except the nodes. If its argument is true, it removes only the nodes
+// instead.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {

@@ -39,9 +39,9 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. A member of a group or clone may have its own value
-// for the attribute. SetMeta removes the member's value if it equals the new value. If the values
-// differ, SetMeta calls overrule to ask whether to remove the member's value.
+// SetMeta sets a meta attribute of a resource. If the resource is a group or clone, its members may
+// have their own values, which would take precedence. A member's value is removed if it equals the new
+// value. If it differs, it is removed only if the overrule callback returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -56,8 +56,8 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// SetNodeAttribute sets a permanent attribute of a node. If the nodes section has no entry
-// for the node, the node must be a remote node, and SetNodeAttribute creates the entry.
+// SetNodeAttribute sets a permanent attribute of a node. A node that is missing from the nodes section
+// is assumed to be a remote node, and an entry is created for it.
 func (c *Config) SetNodeAttribute(node, name, value string) {
 	nodes := c.section("nodes", true)
 	e := document.ChildWith(nodes, "node", "uname", node)
@@ -137,12 +137,12 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a name-value pair in an element's unconditional attribute sets, which are those
-// without a rule or an id-ref. It updates the pair wherever it exists, and otherwise adds it to
-// the first such set.
+// setPair sets a name-value pair on an element. It considers only the element's unconditional
+// attribute sets, which have neither a rule nor an id-ref. It updates the pair in every such set that
+// has it. If none has it, the pair is added to the first one.
 //
-// If the element has no unconditional set, setPair creates one. The set gets the ID setID, unless
-// that ID is taken. It is inserted before the other sets, so that it takes precedence.
+// If the element has no unconditional set, setPair creates one, with the given ID if that ID is free.
+// The new set is inserted before the others, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {

@@ -135,16 +135,16 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered anticipates a change that the DC makes after a commit: if stonith-watchdog-timeout is
-// set, the DC sets have-watchdog to true. Answered returns the CIB with that change applied.
-// Without the change, the forecast would assume that the cluster cannot fence.
+// Answered returns the CIB as it will be once the DC has reacted to a commit. The only such reaction
+// is that the DC sets have-watchdog to true if stonith-watchdog-timeout is set. If the forecast
+// ignored that reaction, it would assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root
 	}
 	root = document.Clone(root)
 	config := document.Section(root, "crm_config")
-	const id = "forecast-watchdog" // add the option in case the document lacks it
+	const id = "forecast-watchdog" // add have-watchdog in case it is missing; the loop below sets its value
 	document.Add(document.Add(config, "cluster_property_set", "id", id), "nvpair", "id", id+"-pair", "name", "have-watchdog")
 	for pair := range document.All(config, "nvpair") {
 		if document.Get(pair, "name") == "have-watchdog" {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut abbreviates an XPath expression in an ACL. For example, in meta:RESOURCE:NAME the
-// keyword "meta" selects the shortcut. RESOURCE is inserted into the XPath template "path". The
-// optional NAME is inserted into the template "more", which is then appended.
+// A shortcut abbreviates an XPath expression in an ACL, as in meta:RESOURCE:NAME. The field "word" is
+// its keyword, here "meta". The field "path" is an XPath template into which RESOURCE is inserted. The
+// field "more" is a second template, which is appended if the optional NAME is given.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"

@@ -53,8 +53,9 @@ func readAlert(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// parseSelection parses the events that an alert selects. The word "attributes" is an event kind only if
-// a brace follows it. Otherwise it starts the alert's own attributes.
+// parseSelection parses the kinds of events after an alert's "select" keyword. The word "attributes"
+// is ambiguous there. If a brace follows, it selects node attribute events. Otherwise it ends the
+// selection and starts the alert's instance attributes.
 func (r *reader) parseSelection(e *etree.Element) error {
 	begun := r.at
 	for slices.Contains(selections, strings.ToLower(r.peek())) {

@@ -18,8 +18,8 @@ type Context struct {
 	// Provider completes an OCF agent name: given a type such as "apache", it returns a provider
 	// such as "heartbeat". If Provider is nil, "heartbeat" is used.
 	Provider func(typ string) string
-	// Nodes holds the names of the cluster's nodes. It is needed for fencing topologies that apply
-	// to all nodes.
+	// The Nodes field lists the cluster's node names. A fencing topology that names no target is
+	// expanded to these nodes.
 	Nodes []string
 	// OldACL is true if the schema is older than 2.0 and therefore uses the old ACL syntax.
 	OldACL bool

@@ -18,8 +18,9 @@ type Kind struct {
 	Aliases []string
 	Usage   string // the syntax of the arguments
 	Short   string // a one-line description for the help
-	Section string // the CIB section that holds such objects; "" if the object is itself a section
-	// Rank is the sort key of the kind in listings. Kinds of equal rank are interleaved.
+	Section string // the CIB section of such objects, or "" for an object that is a whole section
+	// Rank orders the kinds in the output of "show". Objects whose kinds have the same rank are sorted
+	// together.
 	Rank int
 
 	least int      // the minimum number of arguments
@@ -183,9 +184,11 @@ func Names() []string {
 	return out
 }
 
-// ObjectOf wraps an XML element in an Object. The Kind is nil if the element is not a crm object.
-// The section name is needed to tell rsc_defaults from op_defaults. If section is empty, the tag of
-// the element's parent is used.
+// ObjectOf wraps an XML element in an Object. The result has a nil Kind if no crm command defines such
+// an element.
+//
+// The second argument names the element's CIB section, and defaults to the tag of the element's
+// parent. It is needed because rsc_defaults and op_defaults both contain meta_attributes elements.
 func ObjectOf(e *etree.Element, section string) Object {
 	if section == "" && e.Parent() != nil {
 		section = e.Parent().Tag

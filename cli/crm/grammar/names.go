@@ -85,13 +85,13 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	case "op":
 		return owner + "-" + document.Get(e, "name") + "-" + document.Get(e, "interval"), true
 	case "resource_set", "acl_permission", "attribute", "fencing-level":
-		return owner, true // the owner's ID is already taken, so the element gets a numeric suffix
+		return owner, true // propose the parent's own ID, which the caller makes unique by adding a number
 	}
 	return "", false
 }
 
-// A previousChildren holds the children that an element had before it was edited, so that their IDs
-// can be reused. The keys come from partKey.
+// A previousChildren is a map of an element's children from before an edit. It lets the new children
+// reuse the old IDs. The partKey function computes the keys.
 type previousChildren map[string][]*etree.Element
 
 func indexChildren(e *etree.Element) previousChildren {

@@ -61,8 +61,9 @@ func writeProperties(w *writer, e *etree.Element) {
 // FencingTopology is both the kind and the ID of the single object that holds all fencing levels.
 const FencingTopology = "fencing_topology"
 
-// A target identifies the nodes that a fencing level applies to. The fields attr and value hold the
-// XML form, such as target="node1". The field name holds the form that the user types.
+// A target identifies the nodes that a fencing level applies to. The "attr" and "value" fields hold
+// the XML attribute, such as target="node1". The "name" field holds the same target in the crm
+// language.
 type target struct{ attr, value, name string }
 
 func targetOf(level *etree.Element) target {

@@ -148,9 +148,10 @@ func parseScore(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore consumes a word that ends in a colon. A score such as "100:" sets the XML attribute
-// score. Any other word names a node attribute and sets score-attribute. Schema validation later
-// rejects score-attribute if the object does not allow it.
+// takeScore consumes the next word if it ends in a colon, and reports whether it did. A score such as
+// "100:" is stored in the XML attribute "score". Any other word is taken as the name of a node
+// attribute and stored in "score-attribute". Not all objects allow that form, but that is left to
+// schema validation.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {
@@ -165,7 +166,8 @@ func (r *reader) takeScore(e *etree.Element) bool {
 	return true
 }
 
-// takeNumber is like takeScore, but it rejects the name of a node attribute.
+// takeNumber is like takeScore, but accepts only a literal score. It returns an error if the word
+// names a node attribute instead.
 func (r *reader) takeNumber(e *etree.Element) (bool, error) {
 	if !r.takeScore(e) {
 		return false, nil

@@ -20,12 +20,13 @@ const forceSetsKeyword = "_rsc_set_"
 // A refSyntax describes how one kind of constraint names its resources, both in the crm language
 // (as in db:Promoted) and in XML (as in rsc="db").
 type refSyntax struct {
-	suffix string   // the resource set attribute that the suffix sets: role or action
+	suffix string   // what the text after a resource's colon means: "role" or "action"
 	values []string // the allowed suffixes
 	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
 	tail   func(attr, suffix string) string
-	// options lists the constraint attributes, such as symmetrical, that the user may type among
-	// the resources. Each maps to its allowed values, or to nil if any value is allowed.
+	// The options map lists the constraint's own attributes, such as symmetrical, which may be typed
+	// between the resources. Each attribute maps to its allowed values, or to nil if any value is
+	// allowed.
 	options map[string][]string
 }
 

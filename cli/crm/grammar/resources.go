@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// Member is the tag of a placeholder element that stands for a member of a group or clone. The
-// placeholder is replaced by the real resource when the group or clone is added to a configuration.
+// Member is the XML tag of a placeholder for one resource in a parsed group or clone. When the group
+// or clone is added to a configuration, each placeholder is replaced by the real resource.
 const Member = "member"
 
 // operationAttributes are the attributes of an op element. Any other name is a parameter for the
@@ -182,7 +182,7 @@ func (r *reader) parseOperation(ops *etree.Element) error {
 		return err
 	}
 	op := document.Add(ops, "op", "name", name)
-	var own *etree.Element // holds the agent parameters typed among the operation's attributes
+	var own *etree.Element // collects the NAME=VALUE words that are agent parameters instead of operation attributes
 	for r.more() && !r.atKeyword() {
 		name, value, ok := strings.Cut(r.peek(), "=")
 		switch {

@@ -151,8 +151,8 @@ func (w *writer) pair(nv *etree.Element) string {
 	return id + name + "=" + words.Quote(value)
 }
 
-// writeIfSet formats e if e is an attribute set whose tag appears in list. It reports whether it
-// formatted e.
+// writeIfSet formats an element if it is one of the listed kinds of attribute set, and reports whether
+// it was.
 func (w *writer) writeIfSet(e *etree.Element, list []clause) bool {
 	for _, c := range list {
 		if e.Tag == c.tag {

@@ -23,8 +23,9 @@ type Style struct {
 	Hide func(name string) bool
 	// Refs holds every ID that an id-ref in the configuration points to.
 	Refs map[string]bool
-	// If IDs is true, a set or pair is printed with its ID if an id-ref points to it. crmsh omits
-	// these IDs, so the references break when its output is loaded into another cluster.
+	// The IDs flag prints the ID of each set or pair that is the target of an id-ref. Without those
+	// IDs, the references would break when the text is loaded into another cluster, as they do with
+	// crmsh's output.
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -53,9 +54,9 @@ func (w *writer) writeHead(e *etree.Element, list []string) {
 	}
 }
 
-// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". Other parsers of the crm
-// language accept only simple IDs in that position. If the ID is not simple, the whole object is
-// therefore printed as XML.
+// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". If the ID contains a dot or
+// needs quoting, formatIDPrefix marks the whole object to be printed as XML. Other parsers of the crm
+// language reject such an ID in that position.
 func (w *writer) formatIDPrefix(id string) string {
 	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
@@ -97,7 +98,7 @@ func (w *writer) canRoundTrip(o Object) bool {
 		return false
 	}
 	ctx := *w.ctx
-	ctx.Provider = nil // the writer omits the provider only if it is heartbeat
+	ctx.Provider = nil // parse with the default provider, heartbeat, which is the only one that the text omits
 	again, err := Parse(&ctx, list)
 	return err == nil && Alike(o.Element, again.Element)
 }
@@ -120,9 +121,9 @@ func isDefault(tag string, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether two elements are equivalent. The first is an original, and the second was
-// parsed from crm text. Alike ignores what the text cannot record: most IDs, and the position of a
-// group's members relative to its attribute sets.
+// Alike reports whether an element survived the conversion to crm text and back. The first argument is
+// the original, and the second is the result. Alike ignores what the text cannot record: most IDs, and
+// whether a group's members come before or after its attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {
@@ -146,9 +147,9 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// splitChildren splits an element's children into nested resources and all other children. A nested
-// XML comment is returned as a dummy element. The crm language cannot express such a comment, and
-// the dummy element makes [Alike] detect the loss.
+// splitChildren splits an element's children into nested resources and all other children, so that
+// [Alike] can compare them. The crm language cannot express an XML comment inside an object's
+// sub-element. Each such comment is returned as a dummy element, which makes the comparison fail.
 func splitChildren(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
@@ -181,8 +182,8 @@ func rulesFirstKey(e *etree.Element) int {
 // rawText formats an object as an xml command.
 func rawText(e *etree.Element, style Style) string {
 	shown := Shown(e, style.Hide)
-	// Wrap the set in <op_defaults>, because the parser reads a bare meta_attributes element as
-	// rsc_defaults.
+	// Wrap an op_defaults set in its section element. Without the wrapper, the parser would read the
+	// meta_attributes element back as rsc_defaults.
 	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
 		above := document.New("op_defaults")
 		above.AddChild(shown)

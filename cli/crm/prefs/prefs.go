@@ -22,7 +22,8 @@ type Option struct {
 	Default string
 	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// Idle is set for an option that is accepted but has no effect. The text explains why.
+	// The Idle field explains why the option has no effect, although it is accepted. It is empty for
+	// options that work.
 	Idle string
 }
 

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// Form returns a form for the user to fill in. It contains the recipe's name and a NAME=VALUE line
-// for each parameter, prefilled from values.
+// Form returns the text of a form that the user fills in to use the recipe. The text has the recipe's
+// name and one NAME=VALUE line for each parameter. Each line holds the given value or the parameter's
+// default.
 func (r Recipe) Form(values map[string]string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n# Requirements: %s.\nservice=%s\n", r.Short, r.Needs, r.Name)

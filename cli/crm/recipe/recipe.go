@@ -194,8 +194,9 @@ func asGroup(parts ...string) func(*builder) {
 	}
 }
 
-// asPromotableClone returns a writeRelations function that makes the recipe's main resource a
-// promotable clone. The follower, such as an IP address, runs with the promoted instance.
+// asPromotableClone returns a function that makes the recipe's main resource a promotable clone, for
+// use as writeRelations. The "follower" argument names another primitive, such as an IP address, which
+// is colocated with the promoted instance.
 func asPromotableClone(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -206,8 +207,9 @@ func asPromotableClone(meta, follower string) func(*builder) {
 	}
 }
 
-// asClone returns a writeRelations function that clones the recipe's main resource. The follower,
-// such as an IP address, runs with one of the instances.
+// asClone returns a function that clones the recipe's main resource, for use as writeRelations. The
+// "follower" argument names another primitive, such as an IP address, which is colocated with the
+// clone.
 func asClone(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

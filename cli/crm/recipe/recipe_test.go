@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/config"
 )
 
-func TestEveryRecipeMakesAValidConfiguration(t *testing.T) {
+func TestEveryRecipeProducesValidConfiguration(t *testing.T) {
 	const awkward = `/srv/it's "a" b`
 	for _, r := range All() {
 		values := map[string]string{"id": "x", "ip": "192.0.2.7", "virtual-ip:ip": "192.0.2.7"}

@@ -72,8 +72,8 @@ func All() []Recipe {
 			Name: "mariadb", Short: "a replicated database with a virtual IP address on the promoted node",
 			Needs: "bc and MariaDB, with its systemd unit disabled; on each node the same data, log_bin enabled, a unique server_id and a replication user",
 			parts: []part{mariadb(), ip}, writeRelations: func(b *builder) {
-				// The agent elects a primary once clone-max nodes have reported their replication
-				// position.
+				// Set clone-max to the number of database nodes. The agent waits for that many nodes
+				// to report their replication position before it elects a primary.
 				asPromotableClone(fmt.Sprint("promoted-max=1 clone-max=", len(strings.Fields(b.values["node_list"]))), vip)(b)
 			},
 		},
@@ -114,9 +114,10 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps completes the text from the ops function for a promotable resource. It restricts the
-// existing monitor to the promoted role, and adds a monitor for the unpromoted role. The two
-// monitors must have different intervals. It also adds promote, demote and notify.
+// roleOps is the text to append to the result of the ops function for a promotable resource. That
+// result ends with a monitor, which the first word here restricts to the promoted role. The rest adds
+// promote, demote, notify and a monitor for the unpromoted role. The two monitors must have different
+// intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {

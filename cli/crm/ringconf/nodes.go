@@ -80,7 +80,7 @@ func (f *File) AddNode(n Node) {
 	}
 	highest := 0
 	for _, text := range f.Get("nodelist.node.nodeid") {
-		id, _ := strconv.Atoi(text) // File.Text later reports an ID that is not a number
+		id, _ := strconv.Atoi(text) // ignore an invalid ID here; the Text method reports it later
 		highest = max(highest, id)
 	}
 	path := nodePath(len(f.Nodes()))

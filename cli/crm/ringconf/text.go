@@ -87,7 +87,7 @@ func (f *File) Delete(path string) {
 		}
 		f.splice(from, to)
 		if _, last := split(path); isPosition(last) {
-			return // stop, because the deleted section's index now refers to the next section
+			return // delete only once; the same index now refers to the next section
 		}
 	}
 }
@@ -191,7 +191,8 @@ func (f *File) closingLine(s *conf.Section) int {
 	if n := len(s.Subs); n > 0 {
 		at = max(at, f.closingLine(s.Subs[n-1])+1)
 	}
-	// Only comments and blank lines can remain before the closing brace.
+	// The search starts after the section's last key and subsection, so the first brace outside a
+	// comment closes the section.
 	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })
 }
 

@@ -69,8 +69,8 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	return slices.Concat(stop, Plan{drop, forget}, tidy), err
 }
 
-// inspectMembers reads corosync.conf from each host. It also returns one host on which the cluster is
-// running.
+// inspectMembers returns each host's copy of corosync.conf, and the name of one host on which the
+// cluster is running. It fails if the cluster is stopped on all of them.
 func (c Cluster) inspectMembers(ctx context.Context, hosts []string) (r *memberConfigs, via string, err error) {
 	machines, err := c.probe(ctx, hosts)
 	if err != nil {

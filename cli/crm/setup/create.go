@@ -157,8 +157,8 @@ func (c Cluster) start(hosts []string) Step {
 	return Step{what: "start the cluster services and enable them at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
 }
 
-// addNodes returns a plan that adds machines to an existing cluster. The argument member is any
-// node of that cluster. The machines are added one at a time, so that the cluster keeps quorum.
+// addNodes returns a plan that adds machines to an existing cluster. The "member" argument is any
+// running node of that cluster. The plan adds one machine at a time, so that the cluster keeps quorum.
 func (c Cluster) addNodes(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
 	if !member.running {
 		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start on that host", member.host)
@@ -199,9 +199,9 @@ func (c Cluster) addNodes(ctx context.Context, member machine, machines []machin
 	return plan, nil
 }
 
-// addNodeSteps returns the steps that add one machine to the cluster. It also updates the in-memory
-// copies of corosync.conf, r and f. If corosync.conf already lists the machine, as after a
-// reinstallation, that entry is reused.
+// addNodeSteps returns the steps that add one machine to the cluster. If corosync.conf already lists
+// the machine, as after a reinstallation, that entry is reused. Otherwise the machine is also added to
+// the in-memory copies of corosync.conf that the caller passes.
 func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {

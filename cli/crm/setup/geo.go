@@ -44,8 +44,9 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	if err != nil || len(keys) == 0 {
 		return b, err
 	}
-	// Accept a booth key only in booth's own directory. The key's path comes from another site,
-	// which must not be able to choose where root writes on this machine.
+	// Reject a key path outside booth's own directory. The path comes from another site, and root will
+	// write the key to that path on this machine. The other site must not be able to overwrite
+	// arbitrary files.
 	b.keyPath = path.Clean(keys[0])
 	if path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
 		return b, fmt.Errorf("the booth key on %s is %s, which is outside booth's directory: move the key to %s",
@@ -64,8 +65,8 @@ func (b Booth) hasMember(kind string, addr netip.Addr) bool {
 	})
 }
 
-// Site returns a plan that installs the booth files on all nodes of this cluster. It also returns
-// the cluster's booth address, taken from sites.
+// Site returns a plan that makes this cluster a booth site, by installing the booth files on all its
+// nodes. It also returns this cluster's address from the given list of sites.
 func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {

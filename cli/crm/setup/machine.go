@@ -71,9 +71,9 @@ func (m machine) lacksAddress(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// chooseAddress chooses the machine's address for one link. The argument wanted is an interface or
-// address that the user requested. The argument peer is another node's address on the same link.
-// Both are optional.
+// chooseAddress chooses the machine's address for one link. Two optional arguments guide the choice:
+// "wanted" is the interface or address that the user requested, and "peer" is another node's address
+// on the same link.
 func (m machine) chooseAddress(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {

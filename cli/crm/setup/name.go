@@ -19,11 +19,11 @@ import (
 // name if it is not listed.
 func MachineName(tree paths.Tree, text []byte) string {
 	var m conf.Machine
-	m.Hostname, _ = os.Hostname() // on an error, match by address only
+	m.Hostname, _ = os.Hostname() // if this fails, the node is looked up by its addresses only
 	if name, err := os.ReadFile(tree.Abs("/etc/hostname")); err == nil && tree.Root != "" {
 		return strings.TrimSpace(string(name))
 	}
-	addrs, _ := net.InterfaceAddrs() // on an error, match by name only
+	addrs, _ := net.InterfaceAddrs() // if this fails, the node is looked up by its host name only
 	for _, a := range addrs {
 		// Skip loopback addresses, because Debian's example file lists a node1 at 127.0.0.1.
 		if p, err := netip.ParsePrefix(a.String()); err == nil && !p.Addr().IsLoopback() {

@@ -21,8 +21,8 @@ type Step struct {
 	what  string
 	nodes []string
 	do    action
-	undo  action // may be nil; also runs on the nodes where the step itself failed
-	final bool   // once this step has started, a failure no longer causes a rollback
+	undo  action // optional; a rollback runs it even on the nodes where the step failed
+	final bool   // the point of no return: failures in this or later steps are not rolled back
 }
 
 // String says what the step does, and where.

@@ -24,8 +24,8 @@ dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
 [ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or the softdog module, or specify another device with -w"
 [ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is already set to $has: change it in $f while the cluster is stopped"
 if systemctl --quiet is-active sbd.service; then fail "sbd.service is running and holds the watchdog open: stop and disable it first"; fi`
-	// setVariables sets the variables listed in $2. It first makes a backup of the settings file,
-	// using $1 as the suffix of the backup's name.
+	// setVariables writes the NAME=VALUE lines in $2 to the settings file. It first backs up the file
+	// under a name that ends in $1.
 	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
 touch "$f"; cp -p "$f" "$f.$1"
 printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`

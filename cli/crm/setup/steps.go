@@ -65,8 +65,8 @@ func (c Cluster) switchOn(ctx context.Context, node string) error {
 	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
-// Enable makes a node start the cluster at boot. It enables corosync.service and pacemaker.service,
-// because crmsh and pcs check and disable those unit names.
+// Enable makes a node start the cluster at boot. It enables the units under the names corosync.service
+// and pacemaker.service, because crmsh and pcs use those names to check and disable the setting.
 func (c Cluster) Enable(ctx context.Context, node string) error {
 	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
@@ -178,9 +178,9 @@ func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*member
 	})
 }
 
-// editConfStep returns a step that applies one edit to corosync.conf on every member. It also
-// updates the copies in r. If via is not empty, the step then reloads the configuration by running
-// corosync-cfgtool -R on that node.
+// editConfStep returns a step that applies one edit to corosync.conf on every member. It also applies
+// the edit to the caller's in-memory copies. If the "via" argument names a node, the step then runs
+// corosync-cfgtool -R on that node to reload the configuration.
 func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

@@ -38,14 +38,14 @@ func parseEntry(line string) (Entry, bool) {
 	program, _, _ := strings.Cut(strings.TrimSuffix(f[2], ":"), "[")
 	text := strings.TrimPrefix(f[3], "msg=")
 	if quoted, err := strconv.QuotedPrefix(text); err == nil {
-		message, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
+		message, _ := strconv.Unquote(quoted) // cannot fail, because QuotedPrefix accepted the text
 		text = message + text[len(quoted):]
 	}
 	return Entry{At: at, Node: f[1], Program: program, Text: text}, err == nil
 }
 
-// relabelProbes relabels probe results in the log. The log calls them monitors, and a monitor
-// with the result "not running" would look like a failure.
+// relabelProbes changes "monitor" to "probe" in the log entries that report a probe's result.
+// Otherwise a normal probe result of "not running" would look like a failed monitor.
 func relabelProbes(log []Entry) {
 	asked := map[string]bool{} // keys have the form "RESOURCE on NODE"
 	for i, e := range log {

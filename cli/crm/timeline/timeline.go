@@ -26,7 +26,7 @@ type Timeline struct {
 // Read builds a timeline from an unpacked crm_report archive.
 func Read(report fs.FS) (*Timeline, error) {
 	t := &Timeline{}
-	changes := map[string]bool{} // every node logs each change, so remove duplicates
+	changes := map[string]bool{} // used to skip duplicates, because every node logs each change
 	err := fs.WalkDir(report, ".", func(file string, d fs.DirEntry, err error) error {
 		dir, name := path.Dir(file), path.Base(file)
 		isInput := path.Base(dir) == "pengine" && path.Ext(name) == ".bz2"
@@ -77,8 +77,8 @@ func (t *Timeline) setTransitionTimes() {
 			continue
 		}
 		for _, tr := range byName[path.Base(before)] {
-			// The name of a scheduler input does not identify a transition by itself. Each
-			// node numbers its inputs separately, and the numbers wrap around.
+			// Several transitions may have inputs with the same name, because each node numbers its
+			// own inputs and the numbers wrap around. Use the time and the node to pick the right one.
 			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
 				continue
 			}
@@ -135,22 +135,23 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 		"use 'history limit' to choose a longer period")
 }
 
-// Around returns the log entries before and during a transition. The entries before it go back to
-// the previous transition, so they show what triggered this one.
+// Around returns two lists of log entries: those that led up to a transition, and those logged while
+// it ran. The first list starts at the previous transition, so it shows what triggered this one.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
 	if i > 0 {
 		since = t.Transitions[i-1].At
 		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
-			since = end // the previous transition had finished, so its results did not trigger this one
+			since = end // skip the previous transition's results, which came too early to be the trigger
 		}
 	}
 	end := tr.End
 	if end.IsZero() && i+1 < len(t.Transitions) {
 		end = t.Transitions[i+1].At
 	}
-	// Round the start time down, because configuration changes are timestamped in whole seconds.
+	// Configuration changes are timestamped in whole seconds. Round the start of the range down for
+	// those entries, so that none is missed.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
 		return e.At.Before(since) && e.Program != "cib"
 	})

@@ -29,7 +29,7 @@ const (
 
 // A Transition is one saved scheduler run.
 type Transition struct {
-	Node, Name string    // the DC, and the input's file name without its extension
+	Node, Name string    // the DC that ran the scheduler, and the input's file name without its extension
 	At, End    time.Time // End is zero if the log does not record it
 
 	packed  []byte
@@ -116,8 +116,8 @@ func (t *Transition) number() int {
 	return n
 }
 
-// Members expands a list of resource IDs by adding the primitives inside each group or clone. It
-// uses the configuration in the last scheduler input.
+// Members returns the given resource IDs, plus the IDs of the primitives inside any groups and clones
+// among them. It takes the configuration from the last scheduler input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {

@@ -51,7 +51,7 @@ type Joiner struct {
 	comments []string
 	line     int
 	more     bool // the command continues on the next line
-	skipped  bool // the previous line was a comment, so only an indented line continues the command
+	skipped  bool // a comment line interrupted the command, which continues only if the next line is indented
 }
 
 // More reports whether the current command continues on the next line.
@@ -62,9 +62,9 @@ func (j *Joiner) Begun() string { return j.cmd.Text }
 
 // Add adds the next line and returns the commands that the line completes.
 //
-// A comment line after a trailing backslash is ambiguous. The command may continue below
-// the comment, or the user may have commented out its last clause. Add continues the
-// command only if the line after the comment is indented.
+// If a comment line follows a trailing backslash, it is unclear whether the command has ended. The
+// user may have commented out a clause in the middle of the command, or its last clause. The command
+// is taken to continue only if the line after the comment is indented.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)
