@@ -101,16 +101,19 @@ func (c *Core) noteMissedJoins() {
 	}
 }
 
-// noteActivation records which nodes may have an active resource after an action. Probes are
-// ignored.
+// noteActivation records which nodes may have an active resource after an action.
 func (c *Core) noteActivation(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
-	if a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0" {
-		return
-	}
+	isProbe := a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0"
 	for _, n := range v.Peers.All() {
-		if n.ID == inv.To || strings.EqualFold(n.Name, a.Attr("CRM_meta_migrate_target")) {
-			v.Record(n).MayGetResources(v.Now.Mono)
+		switch r := v.Record(n); {
+		case n.ID == inv.To && isProbe:
+			r.BeginProbe()
+		case n.ID == inv.To:
+			r.MayGetResources(v.Now.Mono)
+		}
+		if !isProbe && strings.EqualFold(n.Name, a.Attr("CRM_meta_migrate_target")) {
+			v.Record(n).MayGetMigration(v.Now.Mono)
 		}
 	}
 }

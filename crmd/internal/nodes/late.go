@@ -30,7 +30,19 @@ type lateReport struct {
 
 // MayGetResources records that the node was ordered to run a resource operation other than
 // a probe.
-func (r *Record) MayGetResources(now time.Duration) { r.usedAt = now }
+func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now, r.identity.boot }
+
+// MayGetMigration records that another node was ordered to migrate a resource to this one. Unlike the node's own
+// operations, the migration can outlast a reboot of the node.
+func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
+
+// BeginProbe records that the node was ordered to run a probe. The operations of earlier boots then stop
+// counting: they ended with their boot, and the probe shows that the DC no longer sees their history.
+func (r *Record) BeginProbe() {
+	if r.Outlived(r.usedBoot) && !r.Away() {
+		r.usedAt = 0
+	}
+}
 
 // MayHaveMissedOrders notes that another DC may have given the node resources without this
 // controller's knowledge. The node's next join ends the uncertainty, because the node then
@@ -52,8 +64,8 @@ func (r *Record) Heard() { r.late = lateReport{} }
 func (r *Record) HasLate() bool { return r.late.arrived.Set }
 
 // ConfirmLate marks a lost node as fenced on the basis of a result from [Record.FenceLate]. The
-// node must have been lost at about the time of that result. It must also have received no
-// resources since the fence device was ordered to act.
+// node must have been lost at about the time of that result. Its present boot must also have
+// received no resources since the fence device was ordered to act.
 //
 // The "empty" argument is true if the CIB shows that the node has been probed and runs nothing. The
 // argument is ignored until the node has joined, because until then the CIB still holds the
@@ -66,7 +78,7 @@ func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	r.late = lateReport{}
 	explained := late.arrived.At <= r.identity.leftAt+lateAnswerLimit && r.identity.leftAt < late.LeaveBy
 	joined := r.identity.joinedAt > late.orderedAt && r.identity.joinedAt > r.missedAt && r.identity.joinedAt > r.identity.enteredAt
-	if !r.Is(Lost) || !explained || !joined || !empty || r.usedAt >= late.orderedAt {
+	if !r.Is(Lost) || !explained || !joined || !empty || max(r.usedAt, r.migrationAt) >= late.orderedAt {
 		return false
 	}
 	r.Fence(late.Report, now)

@@ -4,6 +4,7 @@
 package nodes
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -62,5 +63,47 @@ func TestReturningNodeGetsAGracePeriod(t *testing.T) {
 	r.Apply(RingEntered, time.Minute)
 	if left := r.GraceLeft(time.Minute+time.Second, 3*time.Second); left != 2*time.Second {
 		t.Errorf("GraceLeft = %v, want 2s", left)
+	}
+}
+
+func TestLateFencingIgnoresOnlyOperationsOfAnEarlierBoot(t *testing.T) {
+	for events, want := range map[string]bool{
+		"order reboot join probe":         true,
+		"order reboot join":               false,
+		"order reboot probe join":         false,
+		"order restart join probe":        false,
+		"migrate reboot join probe":       false,
+		"order reboot join order probe":   false,
+		"order reboot join probe order":   false,
+		"migrate order reboot join probe": false,
+	} {
+		r, now := (&Registry{}).Get("1"), time.Second
+		enter := func(boot string) {
+			r.Apply(RingEntered, now)
+			r.SetController(messaging.MemberID{Node: 1, Client: 1}, now)
+			r.Identify(Introduction{Boot: boot}, now)
+		}
+		leave := func() {
+			r.Depart(ControllerUnreachable, now)
+			r.Depart(RingLeft, now)
+		}
+		steps := map[string]func(){
+			"order":   func() { r.MayGetResources(now) },
+			"migrate": func() { r.MayGetMigration(now) },
+			"probe":   r.BeginProbe,
+			"join":    func() { r.Joined(now) },
+			"restart": func() { leave(); enter("first") },
+			"reboot":  func() { leave(); enter("second") },
+		}
+		enter("first")
+		for event := range strings.FieldsSeq(events) {
+			now += time.Second
+			steps[event]()
+		}
+		leave()
+		r.FenceLate(Report{LeaveBy: time.Minute}, time.Second, now)
+		if got := r.ConfirmLate(true, now); got != want {
+			t.Errorf("after %q, ConfirmLate returned %t, want %t", events, got, want)
+		}
 	}
 }

@@ -36,15 +36,17 @@ type Record struct {
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool
 
-	state      State
-	inRing     bool
-	controller messaging.MemberID // zero while the node has no controller in the group
-	identity   identity
-	crashes    crashHistory
-	report     Report // valid in the states Unconfirmed, CutOff and Fenced
-	late       lateReport
-	usedAt     time.Duration // see [Record.MayGetResources]
-	missedAt   time.Duration // see [Record.MayHaveMissedOrders]
+	state       State
+	inRing      bool
+	controller  messaging.MemberID // zero while the node has no controller in the group
+	identity    identity
+	crashes     crashHistory
+	report      Report // valid in the states Unconfirmed, CutOff and Fenced
+	late        lateReport
+	usedAt      time.Duration // see [Record.MayGetResources]
+	usedBoot    string        // the node's boot ID at usedAt
+	migrationAt time.Duration // see [Record.MayGetMigration]
+	missedAt    time.Duration // see [Record.MayHaveMissedOrders]
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
