@@ -45,3 +45,22 @@ func TestUnfencingDoesNotShareAClientsPowerOn(t *testing.T) {
 		}
 	}
 }
+
+func TestRetriedRebootDoesNotUndoALaterPowerOff(t *testing.T) {
+	for _, actions := range [][]string{{"reboot", "off"}, {"off", "reboot", "off"}} {
+		device := Device{ID: "a"}
+		device.Options.ActionLimit = -1
+		levels, runners := [][]Device{{device}}, []Runner{{Name: "n2"}, {Name: "n3"}}
+		c, newID := NewLog().Coordinator(ids("run")), ids("op")
+		var runs []Run
+		for _, action := range actions {
+			runs = append(runs, c.Start(0, time.Time{}, Request{ID: newID(), Target: "n1", Action: action}, levels, runners).Runs...)
+		}
+		at := slices.IndexFunc(runs, func(r Run) bool { return r.Action == "reboot" })
+		retry := c.Answered(0, time.Time{}, Answer{ID: runs[at].ID, Why: "no route"}, runners).Runs
+		done := succeedAll(c, append(slices.Delete(runs, at, at+1), retry...), runners)
+		if done[len(done)-1] != "a:off" || c.Busy("n1") {
+			t.Errorf("after the requests %q, the runs %q leave the machine with power", actions, done)
+		}
+	}
+}

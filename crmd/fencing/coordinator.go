@@ -41,6 +41,9 @@ type Request struct {
 // isFromCluster reports whether the cluster made the request itself.
 func (r Request) isFromCluster() bool { return strings.HasPrefix(r.Client, Controller) }
 
+// isClientPowerOff reports whether a client has asked for the machine to be switched off.
+func (r Request) isClientPowerOff() bool { return r.Action == "off" && !r.isFromCluster() }
+
 // isForOutage reports whether a controller has asked for its own node to be fenced. It does
 // that only when one of the node's daemons is unusable. Such a request has the plain
 // client name [Controller], whereas a DC appends its node ID to that name.
@@ -185,14 +188,17 @@ func (c *Coordinator) isHandling(id string) bool {
 // Two extra rules apply to requests that the cluster makes itself. First, "off" and
 // "reboot" are equivalent. Second, such a request may join an abandoned operation, because
 // the cluster repeats the request if that operation fails.
-func (c *Coordinator) findEquivalent(m callContext, req Request) *op {
+func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 	for _, o := range c.sortedOps() {
-		if strings.EqualFold(o.req.Target, req.Target) && !c.hasEscaped(m, o) && (!o.abandoned || req.isFromCluster()) &&
-			o.req.satisfies(req) {
-			return o
+		switch {
+		case !strings.EqualFold(o.req.Target, req.Target):
+		case req.isClientPowerOff() && o.req.Action == "reboot":
+			found = nil // The reboot would undo an earlier operation.
+		case found == nil && !c.hasEscaped(m, o) && (!o.abandoned || req.isFromCluster()) && o.req.satisfies(req):
+			found = o
 		}
 	}
-	return nil
+	return found
 }
 
 // satisfies reports whether the action of r does what another request for the same target needs. A client's
@@ -264,7 +270,7 @@ func (c *Coordinator) advance(m callContext, o *op) {
 		case c.log.mayBeUndone(m.now, st, o.req.Target), c.standingFor(m, o) == Undecided:
 			o.waits, o.recheckAt = true, m.now+recheckInterval
 			return
-		case c.isDeviceBusy(st.device):
+		case c.isDeviceBusy(st.device), c.followsReboot(o):
 			o.waits = true
 			return
 		default:

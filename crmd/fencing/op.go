@@ -55,7 +55,7 @@ type op struct {
 	runID     string    // the ID of the current run, or ""
 	device    string    // the device of the current run
 	node      string    // the node of the current or the last run
-	waits     bool      // the operation is waiting for a busy device, or for an "on" action to end
+	waits     bool      // the operation is waiting for a busy device, or for another action on its target
 	deadline  time.Duration
 	recheckAt time.Duration // when an operation that waits for an "on" action is resumed, or 0
 	lastWhy   string

@@ -136,8 +136,7 @@ func (r Request) whyUnneeded(t Target) string {
 // isClientPowerOff reports whether a client has asked for the machine to be switched off. Such a
 // request applies to any boot.
 func (o *op) isClientPowerOff() bool {
-	wantsOff := func(r Request) bool { return r.Action == "off" && !r.isFromCluster() }
-	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
+	return o.req.isClientPowerOff() || slices.ContainsFunc(o.joined, Request.isClientPowerOff)
 }
 
 // hasEscaped reports whether a reboot of the target has ended the effect that the operation may have had.

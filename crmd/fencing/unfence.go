@@ -84,6 +84,14 @@ func (c *Coordinator) keepOff(target string) {
 	}
 }
 
+// followsReboot reports whether a client's power-off has to wait for an earlier reboot of the same target. A
+// reboot that ran later, for example on its second attempt, would switch the machine on again.
+func (c *Coordinator) followsReboot(o *op) bool {
+	return o.req.isClientPowerOff() && slices.ContainsFunc(c.sortedOps(), func(other *op) bool {
+		return other.number < o.number && other.req.Action == "reboot" && strings.EqualFold(other.req.Target, o.req.Target)
+	})
+}
+
 // Postpone ends a request without starting an operation. Unlike [Refuse], it causes no backoff.
 func Postpone(req Request, why string, wall time.Time) Output {
 	e := failure(req, why, wall)
