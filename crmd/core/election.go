@@ -64,7 +64,7 @@ func (c *Core) ownVote() *wire.Vote {
 	v := c.view
 	vote := &wire.Vote{
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
-		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID,
+		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
 	}
 	// The election prefers the controller with the longest uptime. A node that should not be the
 	// DC therefore reports no uptime, which controllers of every release understand.
@@ -87,6 +87,7 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	if from == c.view.Member {
 		c.votedAfter = max(c.votedAfter, vote.Uptime)
 	}
+	c.recordReportedRuns(n, vote.Fencing)
 	c.view.Election.Add(from, vote.Round, election.Vote{
 		Name: vote.Name, FeatureSet: vote.FeatureSet, Uptime: vote.Uptime, DC: vote.DC,
 	})
@@ -135,6 +136,7 @@ func (c *Core) applyElectionResult(winner messaging.MemberID) {
 	c.setDC(winner, "elected")
 	switch {
 	case winner == v.Member && wasDC:
+		c.dc.ReconcileFencing()
 		c.dc.OfferNewcomers()
 	case winner == v.Member:
 		c.becomeDC()

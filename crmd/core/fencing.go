@@ -49,6 +49,9 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	if e.State == fencing.StatePending {
 		return
 	}
+	if v.HasCurrentQuorum() {
+		v.Fences.ForgetOwn(e.ID)
+	}
 	c.calls.Fenced(e)
 	if !news {
 		return

@@ -91,7 +91,6 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 		return
 	}
 	n.Member = messaging.MemberID{}
-	v.Fences.Lost(n.Name)
 	c.calls.NodeGone(n)
 	in := nodes.ControllerDied
 	switch l.Reason {
@@ -103,6 +102,12 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	r := v.Record(n)
 	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
 	r.Depart(in, v.Now.Mono)
+	if r.Is(nodes.Restarting) {
+		// The controller may only have lost its messaging daemon, and then returns with its fence agents.
+		v.Fences.Interrupted(n.Name, v.Now.Mono+v.Cfg.Grace)
+	} else {
+		v.Fences.Lost(n.Name)
+	}
 	c.noteIdleNodes()
 	if r.Is(nodes.Detached, nodes.Stopped) {
 		v.Fences.NoteShutdown(n.Name)
@@ -175,6 +180,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "lost"))
 		wasUnconfirmed := v.Record(n).Is(nodes.Unconfirmed)
 		v.Record(n).Depart(nodes.RingLeft, v.Now.Mono)
+		v.Fences.Lost(n.Name)
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}

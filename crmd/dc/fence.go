@@ -55,6 +55,11 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
+// reconcile applies the device runs that the members have reported in an election.
+func (f *fencer) reconcile() {
+	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
+}
+
 // isFenced reports whether a node was fenced and has shown no sign of life afterward.
 func (f *fencer) isFenced(n *peer.Node) bool {
 	return n != nil && f.Record(n).IsFenced()

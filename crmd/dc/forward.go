@@ -40,6 +40,11 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
 
+// ReconcileFencing applies what the members have reported about their fence devices in an election.
+func (d *Controller) ReconcileFencing() {
+	d.fencer.reconcile()
+}
+
 // OfferNewcomers invites the members that have not joined.
 func (d *Controller) OfferNewcomers() {
 	d.joins.offerNewcomers()

@@ -6,7 +6,6 @@ package fencing
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -30,9 +29,9 @@ func (c *Coordinator) Adopt(
 	var out Output
 	m := callContext{now, wall, runners, &out}
 	for _, e := range c.log.pendingOps() {
-		req := Request{
-			ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin,
-			Timeout: timeout, BootID: e.BootID,
+		req := requestOf(e, timeout)
+		if !req.isFromCluster() && req.Origin != "" && !m.hasRunner(req.Origin) {
+			req.dropped = clientLeftWhy
 		}
 		if o := c.findEquivalent(m, req); o != nil {
 			// Assume that the target's absence was the only reason for the request. If the former
@@ -51,44 +50,56 @@ func (c *Coordinator) Adopt(
 		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
 	for _, e := range c.log.abandonedOps() {
-		c.awaitAbandoned(m, e, levels)
+		c.awaitAbandoned(m, e, levels, timeout)
 	}
+	c.adoptReported(m, levels, timeout)
 	return out
 }
 
-// awaitAbandoned waits for a fence device that is still running for an abandoned operation. If the
-// device succeeds, the target does not have to be fenced a second time. Operations are abandoned
-// when two partitions merge: one DC steps down and leaves its operations unfinished.
+// awaitAbandoned waits for the last run that this node has seen of an abandoned operation. Operations are abandoned
+// when two partitions merge: one DC steps down and leaves its operations unfinished. This covers the runs that
+// their nodes do not report with a boot ID. Requests from clients are skipped, because clients repeat them.
+func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
+	req := requestOf(e, timeout)
+	if tries := c.log.attemptsOf(e.ID); len(tries) > 0 && req.isFromCluster() {
+		c.awaitRun(m, req, tries[len(tries)-1], levels)
+	}
+}
+
+// awaitRun waits for a fence device that another DC has started. If the device succeeds, the target does
+// not have to be fenced a second time. If it fails, the operation continues only for requests that have joined it.
 //
 // The device may have succeeded before this DC took over. That result is accepted too, unless the
 // target may have been alive since then.
 //
 // The device must form a whole fencing level, and the target's boot ID must be known. The
 // device must also power off or reset the target. Cutting the target off from storage is
-// not enough, because the other DC may have restored the access. Requests from clients are
-// skipped, because clients repeat their requests.
-func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device) {
-	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
-	tries := c.log.attemptsOf(e.ID)
-	if len(tries) == 0 || !req.isFromCluster() || req.Action == "on" || c.Busy(req.Target) {
+// not enough, because the other DC may have restored the access.
+func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
+	if req.Action == "on" || run.Action != req.Action || c.Busy(req.Target) || m.now >= run.overdue {
 		return
 	}
-	run := tries[len(tries)-1]
 	succeeded := run.answer != nil && run.answer.OK && !run.isOutdated
-	running := run.answer == nil &&
-		slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, run.Node) })
+	running := run.answer == nil && m.hasRunner(run.Node)
 	target := c.target(m, req.Target)
 	sameBoot := req.BootID != "" && req.BootID == target.BootID || target.wasUpAt(run.earliest())
-	if !running && !succeeded || m.now >= run.overdue || !sameBoot || run.Action != req.Action {
+	all := levels(req.Action, req.Target)
+	at := slices.IndexFunc(all, func(l []Device) bool { return len(l) == 1 && l[0].ID == run.Device && !l[0].Unfences })
+	if !running && !succeeded || !sameBoot || at < 0 {
 		return
 	}
-	for _, level := range levels(req.Action, req.Target) {
-		if len(level) == 1 && level[0].ID == run.Device && !level[0].Unfences {
-			o := c.begin(m, req, [][]Device{level})
-			o.abandoned = true
-			c.resume(m, o, []attempt{run})
-			return
-		}
+	delete(c.left, req.ID)
+	req.dropped = abandonedWhy
+	o := c.begin(m, req, slices.Concat(all[at:at+1], all[:at], all[at+1:]))
+	first := o.levels[0]
+	c.resume(m, o, []attempt{run})
+	clear(first.tried) // The node may withdraw the other DC's order, which says nothing about the device.
+}
+
+func requestOf(e Event, timeout time.Duration) Request {
+	return Request{
+		ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin,
+		Timeout: timeout, BootID: e.BootID,
 	}
 }
 
@@ -116,6 +127,7 @@ func (c *Coordinator) expireInheritedOps(m callContext) {
 			delete(c.left, id)
 			e := failure(l.req, abandonedWhy, m.wall)
 			e.Abandoned = true
+			c.log.inTransit = append(c.log.inTransit, e)
 			m.event(e)
 		}
 	}

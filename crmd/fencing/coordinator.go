@@ -36,6 +36,10 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
+
+	// dropped says why nobody waits for the request any longer, or is "". Such a request gets the result of a
+	// level that has begun, but begins no other.
+	dropped string
 }
 
 // isFromCluster reports whether the cluster made the request itself.
@@ -118,11 +122,15 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	var out Output
 	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
-	if e, ended := c.log.resultOf(req.ID); ended {
+	if e, ended := c.log.endOf(req.ID); ended {
 		m.event(e) // The sender has missed the result, so repeat it.
 		return out
 	}
-	if c.isHandling(req.ID) {
+	if r := c.findRequest(req.ID); r != nil {
+		r.dropped = "" // The requester is waiting again.
+		return out
+	}
+	if c.log.isInTransit(req.ID) {
 		return out
 	}
 	if o := c.findEquivalent(m, req); o != nil {
@@ -167,34 +175,28 @@ func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	return o
 }
 
-// isHandling reports whether the coordinator is still handling a request. A
-// request counts as being handled until the group has delivered its result.
-func (c *Coordinator) isHandling(id string) bool {
-	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
-		return true
-	}
+// findRequest returns a request of an operation in progress, or nil.
+func (c *Coordinator) findRequest(id string) *Request {
 	for _, o := range c.ops {
-		if o.req.ID == id || slices.ContainsFunc(o.joined, func(r Request) bool { return r.ID == id }) {
-			return true
+		for _, r := range o.allRequests() {
+			if r.ID == id {
+				return r
+			}
 		}
 	}
-	return false
+	return nil
 }
 
 // findEquivalent finds a fencing operation in progress that satisfies the request. It returns
 // nil if there is none. An operation does not qualify if the target has rebooted since the
-// operation was requested.
-//
-// Two extra rules apply to requests that the cluster makes itself. First, "off" and
-// "reboot" are equivalent. Second, such a request may join an abandoned operation, because
-// the cluster repeats the request if that operation fails.
+// operation was requested. For the cluster's own requests, "off" and "reboot" are equivalent.
 func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 	for _, o := range c.sortedOps() {
 		switch {
 		case !strings.EqualFold(o.req.Target, req.Target):
 		case req.isClientPowerOff() && o.req.Action == "reboot":
 			found = nil // The reboot would undo an earlier operation.
-		case found == nil && !c.hasEscaped(m, o) && (!o.abandoned || req.isFromCluster()) && o.req.satisfies(req):
+		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req):
 			found = o
 		}
 	}
@@ -356,7 +358,10 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	var out Output
 	m := callContext{now, wall, runners, &out}
 	for _, o := range c.sortedOps() {
-		if o.runID != "" && o.deadline <= now {
+		switch run := c.currentRun(o); {
+		case run.isInDoubt() && run.doubtUntil <= now:
+			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
+		case o.runID != "" && o.deadline <= now:
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
 	}
@@ -365,12 +370,16 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost marks the device runs on a node as failed after the node has left.
+// Lost handles a node that has left. It drops the requests of the node's clients, and fails the node's device
+// runs, except for those that are in doubt; see [Log.Interrupted].
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
 	for _, o := range c.sortedOps() {
-		if o.runID != "" && strings.EqualFold(o.node, node) {
+		o.dropClientsOf(node)
+	}
+	for _, o := range c.sortedOps() {
+		if o.runID != "" && strings.EqualFold(o.node, node) && !c.currentRun(o).isInDoubt() {
 			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
 		}
 	}
@@ -387,6 +396,9 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	for _, o := range c.ops {
 		if o.runID != "" {
 			due(o.deadline)
+		}
+		if run := c.currentRun(o); run.isInDoubt() {
+			due(run.doubtUntil)
 		}
 		if o.recheckAt > 0 {
 			due(o.recheckAt)
@@ -448,6 +460,11 @@ func joinWhy(why, hint string) string {
 		return why
 	}
 	return why + "; " + hint
+}
+
+// hasRunner reports whether a node is one of the runners.
+func (m callContext) hasRunner(name string) bool {
+	return slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, name) })
 }
 
 func (m callContext) event(e Event) { m.out.Events = append(m.out.Events, e) }

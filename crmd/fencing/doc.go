@@ -6,7 +6,8 @@
 //
 // Every node keeps a [Log] of the fencing history, the device runs and their answers. All nodes build it from the
 // same ordered group messages. A new DC creates a [Coordinator] from its log and takes over the previous DC's
-// operations with [Coordinator.Adopt], so the loss of a DC does not cause a node to be fenced twice.
+// operations with [Coordinator.Adopt], so the loss of a DC does not cause a node to be fenced twice. Each node
+// reports its own device runs in elections ([RunReport]), so a DC also waits for runs that it has not seen begin.
 //
 // Devices are the primitives of class stonith in the CIB. If fencing-topology has levels for the target, all
 // devices of one level must succeed, and a failure moves on to the next level. Without a topology, each device

@@ -75,6 +75,10 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
+	// isLost is set if the answer was only assumed, because the node left.
+	isLost bool
+	// doubtUntil is the time by which the node has to return, or 0; see [Log.Interrupted].
+	doubtUntil time.Duration
 	// isOutdated is set if the target may have been alive since the device
 	// answered.
 	isOutdated bool
@@ -116,6 +120,8 @@ type Log struct {
 
 	// inTransit holds the results that this node's coordinator has sent and the group has not delivered yet.
 	inTransit []Event
+	// own holds this node's runs, and reported holds the runs that the members have listed in their votes.
+	own, reported []reportedRun
 	// switchOns holds the "on" actions that may still be running.
 	switchOns []switchOn
 	// results holds the latest results, so that a repeated request is answered and not executed again.
@@ -140,6 +146,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	overdue := now + lasts
 	if a.Action == "on" {
 		l.noteSwitchOn(now, switchOn{a.ID, a.Device, a.Target, lasts, overdue})
+		l.own = withoutSuccesses(l.own, a.Target)
 	}
 	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: overdue})
 	if over := len(l.attempts) - maxAttempts; over > 0 {
@@ -150,6 +157,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 // Ended records the result of running a fence device.
 func (l *Log) Ended(a Answer) {
 	l.endSwitchOn(a.ID)
+	l.reported = endRun(l.reported, a.ID, a.OK)
 	for i := range l.attempts {
 		if l.attempts[i].ID == a.ID && l.attempts[i].answer == nil {
 			l.attempts[i].answer = &a
@@ -160,6 +168,10 @@ func (l *Log) Ended(a Answer) {
 // Outdate marks all device results received so far for a target as out of date. Call it when the
 // target may be alive again. An empty target means all nodes.
 func (l *Log) Outdate(target string) {
+	l.reported = withoutSuccesses(l.reported, target)
+	if target != "" {
+		l.own = withoutSuccesses(l.own, target) // Otherwise the reports' boot IDs decide; see [RunReport].
+	}
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
 			a.isOutdated = true
@@ -180,9 +192,10 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 
 // Lost fails the unanswered runs on a node whose controller has left.
 func (l *Log) Lost(node string) {
+	l.dropReports(node)
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Node, node) {
-			a.answer = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}
+			a.lose()
 		}
 	}
 }
@@ -212,11 +225,12 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 	if e.State == StatePending {
 		return true
 	}
-	l.attempts = slices.DeleteFunc(l.attempts, func(a attempt) bool { return a.Op == e.ID })
+	l.attempts = slices.DeleteFunc(l.attempts, func(a attempt) bool { return a.Op == e.ID && !a.isInDoubt() })
 	key := backoffKeyOf(e.Action, e.Target)
 	switch {
 	case e.State == StateSuccess:
 		delete(l.failures, key)
+		l.reported = slices.DeleteFunc(l.reported, func(r reportedRun) bool { return r.belongsTo(e.ID) })
 		if e.Action != "on" && !e.Back {
 			delete(l.failures, backoffKeyOf("on", e.Target))
 		}
@@ -285,6 +299,18 @@ func (l *Log) resultOf(id string) (Event, bool) {
 		if e.ID == id {
 			return e, true
 		}
+	}
+	return Event{}, false
+}
+
+// endOf is like resultOf, but also finds an operation that the history shows as abandoned. The DC's history
+// tells the requester that such an operation has failed, so the DC must not run it after all.
+func (l *Log) endOf(id string) (Event, bool) {
+	if e, ok := l.resultOf(id); ok {
+		return e, true
+	}
+	if at := slices.IndexFunc(l.history, func(e Event) bool { return e.ID == id && e.State != StatePending }); at >= 0 {
+		return l.history[at], true
 	}
 	return Event{}, false
 }

@@ -41,9 +41,6 @@ type op struct {
 	runCondition condition
 	// runIfNoQuorum is set if that order also ends when quorum returns.
 	runIfNoQuorum bool
-	// abandoned is set if the operation only waits for the device that is running, and
-	// starts no other device.
-	abandoned bool
 	// superseded is set if this unfencing operation overlaps with a fencing of the same target. The
 	// remaining unfencing steps must not run, because they would undo the fencing.
 	superseded bool
@@ -74,6 +71,20 @@ func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 		o.levels = append(o.levels, newLevel(planSteps(devices, req.Action)))
 	}
 	return o
+}
+
+// requests returns the operation's requests, except for those that nobody waits for.
+func (o *op) requests() []Request {
+	return slices.DeleteFunc(append([]Request{o.req}, o.joined...), func(r Request) bool { return r.dropped != "" })
+}
+
+// allRequests returns pointers to all of the operation's requests.
+func (o *op) allRequests() []*Request {
+	list := []*Request{&o.req}
+	for i := range o.joined {
+		list = append(list, &o.joined[i])
+	}
+	return list
 }
 
 // unfencingLevel returns a single level with all unfencing devices, because a running node needs

@@ -9,8 +9,9 @@ import (
 )
 
 // When a ring splits, each partition has a copy of the operations in progress. The partition of the requester
-// continues an operation, and so does a partition with quorum. Any other partition must not run a device for
-// it, because the target may have been fenced already and be back in service.
+// continues an operation. A partition with quorum also continues the cluster's own operations, but not a client's,
+// because the client's partition may tell the client that the request has failed. Any other partition must not
+// run a device, because the target may have been fenced already and be back in service.
 
 // A Standing describes whether a partition may act for the whole cluster.
 type Standing int
@@ -26,6 +27,18 @@ const (
 )
 
 const orphanedWhy = "this partition has no quorum, and the node that made the request has left it"
+
+// dropClientsOf drops the requests of the clients on a node that has left. If the node returns and a client is
+// still waiting, the node repeats the request.
+func (o *op) dropClientsOf(node string) {
+	for _, r := range o.allRequests() {
+		if !r.isFromCluster() && strings.EqualFold(r.Origin, node) {
+			r.dropped = clientLeftWhy
+		}
+	}
+}
+
+const clientLeftWhy = "the node that made the request has left"
 
 // ClientAsks reports whether a client has a pending request for the target. It considers only the
 // clients on the nodes for which isHere returns true.
@@ -44,10 +57,8 @@ func (l *Log) AwaitsFirstDevice(op string) bool {
 
 // standingFor returns whether this partition may begin the operation's current level.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
-	isHere := func(req Request) bool {
-		return slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Origin) })
-	}
-	if c.Standing == nil || o.levels[0].at > 0 || isHere(o.req) || slices.ContainsFunc(o.joined, isHere) {
+	isHere := func(req Request) bool { return m.hasRunner(req.Origin) }
+	if c.Standing == nil || o.levels[0].at > 0 || slices.ContainsFunc(o.requests(), isHere) {
 		return Entitled
 	}
 	return c.Standing()

@@ -20,7 +20,7 @@ func TestOnlyRequesterOrQuorumRepeatsALostRun(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			log, runners := NewLog(), []Runner{{Name: "node1"}}
-			log.Record(0, Event{ID: "op", Target: "far", Action: "off", Origin: tc.origin, State: StatePending})
+			log.Record(0, Event{ID: "op", Target: "far", Action: "off", Client: Controller + ".2", Origin: tc.origin, State: StatePending})
 			log.Began(0, Attempt{ID: "run", Op: "op", Node: "node2", Device: "a", Action: "off", Timeout: time.Minute})
 			log.Lost("node2")
 			c, standing := log.Coordinator(func() string { return "new" }), Undecided
@@ -39,5 +39,49 @@ func TestOnlyRequesterOrQuorumRepeatsALostRun(t *testing.T) {
 				t.Errorf("got %+v, want a run: %v", out, tc.wantRun)
 			}
 		})
+	}
+}
+
+// The client's own partition may tell the client that its request has failed.
+func TestClientRequestContinuesOnlyWhileItsNodeWaits(t *testing.T) {
+	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
+	levels, without, with := parseLevels("a"), []Runner{{Name: "n2"}, {Name: "n4"}}, []Runner{{Name: "n2"}, {Name: "n1"}}
+	for _, newDC := range []bool{false, true} {
+		for _, asksAgain := range []bool{false, true} {
+			log := NewLog()
+			c := log.Coordinator(ids("run"))
+			log.Record(0, c.Start(0, wall, req, levels, with).Events[0])
+			log.Began(0, Attempt{ID: "run.1", Op: "op", Node: "n2", Device: "a", Action: "reboot", Timeout: time.Minute})
+			if newDC {
+				c = log.Coordinator(ids("next"))
+				c.Adopt(0, wall, func(string, string) [][]Device { return levels }, time.Minute, without)
+			} else {
+				c.Lost(0, wall, "n1", without)
+			}
+			if asksAgain {
+				c.Start(0, wall, req, levels, with)
+			}
+			out := c.Answered(0, wall, Answer{ID: "run.1", Why: "no route"}, with)
+			if ran := len(out.Runs) == 1; ran != asksAgain || c.Busy("n3") != asksAgain {
+				t.Errorf("new DC %t, request repeated %t: got %+v", newDC, asksAgain, out)
+			}
+		}
+	}
+}
+
+func TestRequestThatWasAnnouncedAsAbandonedDoesNotRun(t *testing.T) {
+	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
+	levels, runners := parseLevels("a"), []Runner{{Name: "n1"}}
+	log := NewLog()
+	log.Record(0, eventOf(req, StatePending))
+	c := log.Coordinator(ids("run"))
+	c.Adopt(0, wall, func(string, string) [][]Device { return levels }, time.Minute, runners)
+	closed := c.Tick(inheritedOpTimeout, wall, runners).Events[0]
+	if out := c.Start(inheritedOpTimeout, wall, req, levels, runners); len(out.Runs) > 0 {
+		t.Errorf("while the failure is in transit, got %+v", out)
+	}
+	log.Record(inheritedOpTimeout, closed)
+	if out := c.Start(time.Minute, wall, req, levels, runners); len(out.Runs) > 0 || out.Events[0] != closed {
+		t.Errorf("got %+v, want the failure again", out)
 	}
 }

@@ -103,8 +103,8 @@ func conditionOf(ifAbsent, ifUnusable bool) condition {
 
 // longestCondition returns the longest-lasting [condition] among the operation's requests.
 func (o *op) longestCondition() condition {
-	least := conditionOf(o.req.IfAbsent, o.req.isForOutage())
-	for _, r := range o.joined {
+	least := whileAbsent
+	for _, r := range o.requests() {
 		least = min(least, conditionOf(r.IfAbsent, r.isForOutage()))
 	}
 	return least
@@ -112,12 +112,14 @@ func (o *op) longestCondition() condition {
 
 // endsWithQuorum reports whether all of the operation's requests are withdrawn when quorum returns.
 func (o *op) endsWithQuorum() bool {
-	return o.req.IfNoQuorum && !slices.ContainsFunc(o.joined, func(r Request) bool { return !r.IfNoQuorum })
+	return !slices.ContainsFunc(o.requests(), func(r Request) bool { return !r.IfNoQuorum })
 }
 
 // whyUnneeded returns why the fencing request is no longer needed, or "" if it is still needed.
 func (r Request) whyUnneeded(t Target) string {
 	switch {
+	case r.dropped != "":
+		return r.dropped
 	case r.IfNoQuorum && t.Quorate:
 		return "the partition of " + r.Target + " has quorum again"
 	case r.IfAbsent && t.Excused != "":
@@ -136,7 +138,7 @@ func (r Request) whyUnneeded(t Target) string {
 // isClientPowerOff reports whether a client has asked for the machine to be switched off. Such a
 // request applies to any boot.
 func (o *op) isClientPowerOff() bool {
-	return o.req.isClientPowerOff() || slices.ContainsFunc(o.joined, Request.isClientPowerOff)
+	return slices.ContainsFunc(o.requests(), Request.isClientPowerOff)
 }
 
 // hasEscaped reports whether a reboot of the target has ended the effect that the operation may have had.
@@ -165,8 +167,6 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	l := o.levels[0]
 	switch {
-	case o.abandoned:
-		return abandonedWhy
 	case o.superseded:
 		return supersededWhy(o.req.Target)
 	case l.currentStep().lenient:

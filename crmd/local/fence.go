@@ -45,8 +45,21 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if d.unfences() {
 		d.witnesses = l.askWitnesses(f)
 	}
+	l.Fences.BeginOwn(l.Now.Mono, fencing.Attempt{
+		ID: f.ID, Op: f.Op, Device: f.Device, Target: f.Target, Action: f.Action, Timeout: f.Timeout, Delay: f.Delay,
+	}, l.bootToReport(f.Target))
 	l.delayed = append(l.delayed, d)
 	l.runDelayed()
+}
+
+// bootToReport returns the boot ID for the report of a run that begins now; see [fencing.RunReport]. This node
+// must be a member of a quorum, because another quorum then has to fence it before it starts anything on the target.
+func (l *Node) bootToReport(target string) string {
+	n := l.Peers.ByName(target)
+	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
+		return ""
+	}
+	return l.Record(n).LastBoot()
 }
 
 const timerFenceDelay = "fence delay"
@@ -161,6 +174,7 @@ func (l *Node) FenceRan(id, op string, err error) {
 		ran.CutOff = l.cutOffTargets[id]
 	}
 	delete(l.cutOffTargets, id)
+	l.Fences.EndOwn(id, ran.OK)
 	l.Send(&wire.Message{FenceRan: ran})
 }
 

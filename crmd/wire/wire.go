@@ -76,6 +76,21 @@ type Vote struct {
 	Boot string
 	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
 	BootID string `codec:",omitempty"`
+	// Fencing lists the voter's runs of fence devices. It is nil if there are none. Earlier releases ignore it.
+	Fencing *FenceRuns `codec:",omitempty"`
+}
+
+// FenceRuns lists the device runs of one node.
+type FenceRuns struct{ Runs []FenceRunReport }
+
+// A FenceRunReport describes a device run that is in progress or has just succeeded; see fencing.RunReport.
+type FenceRunReport struct {
+	ID, Op                    string
+	Device, Target, Action    string
+	Client, Origin, Requested string
+	BootID                    string
+	Left                      time.Duration
+	Succeeded                 bool
 }
 
 // A NewRound starts a new round of the election among the current members.

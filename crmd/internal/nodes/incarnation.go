@@ -77,6 +77,13 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	}
 }
 
+// LearnBoot records a boot ID that another controller has seen, unless this controller has met the node itself.
+func (r *Record) LearnBoot(boot string) {
+	if id := &r.identity; boot != "" && id.boot == "" && id.run == "" && !id.voted && !r.hasController() {
+		id.boot, id.bootIDStale = boot, true
+	}
+}
+
 // Joined notes that the node's controller has completed its join.
 func (r *Record) Joined(now time.Duration) {
 	r.identity.joinedAt = now

@@ -107,3 +107,16 @@ func TestLateFencingIgnoresOnlyOperationsOfAnEarlierBoot(t *testing.T) {
 		}
 	}
 }
+
+func TestLearnedBootNeverReplacesAnObservedOne(t *testing.T) {
+	for observed, want := range map[Introduction]string{{}: "told", {Boot: "seen"}: "seen", {Run: "older release"}: ""} {
+		r := (&Registry{}).Get("1")
+		if observed != (Introduction{}) {
+			r.Identify(observed, 0)
+		}
+		r.LearnBoot("told")
+		if got := r.LastBoot(); got != want {
+			t.Errorf("after %+v, the boot is %q, want %q", observed, got, want)
+		}
+	}
+}

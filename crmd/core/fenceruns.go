@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// ownRuns returns this node's device runs for its vote, or nil if it has none.
+//
+// A run keeps its boot ID only if no later boot of the target can have started resources. Either this controller
+// would have met that boot, or the target's quorum would have fenced this node. A controller can survive the
+// latter only if some device leaves its targets running.
+func (c *Core) ownRuns() *wire.FenceRuns {
+	v := c.view
+	runs := v.Fences.OwnRuns(v.Now.Mono)
+	if len(runs) == 0 {
+		return nil
+	}
+	maySurvive := fencing.WatchdogWait(v.Options) > 0 || slices.ContainsFunc(v.Devices(""), func(d fencing.Device) bool {
+		return d.Unfences || d.Agent == fencing.WatchdogAgent
+	})
+	var list wire.FenceRuns
+	for _, r := range runs {
+		if n := v.Peers.ByName(r.Target); maySurvive || n == nil || v.Record(n).LastBoot() != r.BootID {
+			r.BootID = ""
+		}
+		list.Runs = append(list.Runs, wire.FenceRunReport(r))
+	}
+	return &list
+}
+
+// recordReportedRuns records the device runs that a node has listed in its vote.
+func (c *Core) recordReportedRuns(sender *peer.Node, list *wire.FenceRuns) {
+	v := c.view
+	var runs []fencing.RunReport
+	for _, r := range cmp.Or(list, &wire.FenceRuns{}).Runs {
+		runs = append(runs, fencing.RunReport(r))
+		if n := v.Peers.ByName(r.Target); n != nil {
+			v.Record(n).LearnBoot(r.BootID)
+		}
+	}
+	v.Fences.Reported(v.Now.Mono, sender.Name, runs)
+}

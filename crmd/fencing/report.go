@@ -1,0 +1,209 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// A fence agent keeps running when its node loses contact with the DC, so only that node knows what has become of
+// the run. Each node therefore lists its runs in its votes, and the winner of the election waits for those runs
+// instead of fencing their targets again. A success that is listed within the run's timeout means the same as the
+// answer of a slower agent.
+
+// A RunReport is a node's statement about one of its own device runs.
+type RunReport struct {
+	ID, Op                 string // the IDs of the run and of its operation
+	Device, Target, Action string
+	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty
+	// if the operation was not announced before the order.
+	Client, Origin, Requested string
+	// BootID names a boot of the target that had begun before the order. The node sets it only if no later boot
+	// can have started resources. Without it, the report merely shows that the node is still running the device.
+	BootID    string
+	Left      time.Duration // the time until the run's timeout
+	Succeeded bool
+}
+
+// A reportedRun is a [RunReport] together with its node and the time at which it expires.
+type reportedRun struct {
+	RunReport
+	node  string
+	until time.Duration
+}
+
+// BeginOwn records that this node has accepted an order to run a device. See [RunReport] for the boot ID.
+func (l *Log) BeginOwn(now time.Duration, a Attempt, bootID string) {
+	r := RunReport{ID: a.ID, Op: a.Op, Device: a.Device, Target: a.Target, Action: a.Action, BootID: bootID}
+	for _, e := range l.pendingOps() {
+		if e.ID == a.Op {
+			r.Client, r.Origin, r.Requested = e.Client, e.Origin, e.Action
+		}
+	}
+	l.own = slices.DeleteFunc(l.own, func(r reportedRun) bool { return r.until <= now })
+	l.own = append(l.own, reportedRun{RunReport: r, until: now + a.Delay + a.Timeout})
+}
+
+// EndOwn records the result of one of this node's runs.
+func (l *Log) EndOwn(id string, ok bool) { l.own = endRun(l.own, id, ok) }
+
+// ForgetOwn stops reporting the finished runs of an operation. Call it when a partition with quorum has received
+// the operation's result.
+func (l *Log) ForgetOwn(op string) {
+	l.own = slices.DeleteFunc(l.own, func(r reportedRun) bool { return r.Succeeded && r.belongsTo(op) })
+}
+
+// OwnRuns lists this node's runs that are in progress, and its recent successes that a DC may have missed.
+func (l *Log) OwnRuns(now time.Duration) []RunReport {
+	var list []RunReport
+	for _, r := range l.own {
+		if r.Left = r.until - now; r.Left > 0 {
+			list = append(list, r.RunReport)
+		}
+	}
+	return list
+}
+
+// belongsTo reports whether a result with the given ID is about the run; see [Coordinator.adoptReported].
+func (r RunReport) belongsTo(op string) bool { return op == r.Op || op == r.ID }
+
+// endRun marks a run as successful, or removes it if it has failed.
+func endRun(runs []reportedRun, id string, ok bool) []reportedRun {
+	for i := range runs {
+		runs[i].Succeeded = runs[i].Succeeded || ok && runs[i].ID == id
+	}
+	return slices.DeleteFunc(runs, func(r reportedRun) bool { return r.ID == id && !r.Succeeded })
+}
+
+// withoutSuccesses removes the successful runs against a target. An empty target means all nodes.
+func withoutSuccesses(runs []reportedRun, target string) []reportedRun {
+	return slices.DeleteFunc(runs, func(r reportedRun) bool { return r.Succeeded && (target == "" || strings.EqualFold(r.Target, target)) })
+}
+
+// Interrupted records that a node's controller has left the group while the node is still in the ring. The node's
+// runs are in doubt: they fail unless it reports them or answers before the given time.
+func (l *Log) Interrupted(node string, until time.Duration) {
+	l.dropReports(node)
+	for i := range l.attempts {
+		if a := &l.attempts[i]; a.answer == nil && !a.isInDoubt() && strings.EqualFold(a.Node, node) {
+			a.doubtUntil = until
+		}
+	}
+}
+
+func (l *Log) dropReports(node string) {
+	l.reported = slices.DeleteFunc(l.reported, func(r reportedRun) bool { return strings.EqualFold(r.node, node) })
+}
+
+// Reported records the runs that a node lists in its vote. That ends any doubt about the node's runs.
+func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
+	l.dropReports(node)
+	for _, r := range runs {
+		if r.BootID != "" {
+			l.reported = append(l.reported, reportedRun{r, node, now + r.Left + answerGrace})
+		}
+	}
+	for i := range l.attempts {
+		a := &l.attempts[i]
+		if !strings.EqualFold(a.Node, node) || a.answer != nil && !a.isLost {
+			continue
+		}
+		at := slices.IndexFunc(runs, func(r RunReport) bool { return r.ID == a.ID })
+		isLatest := !slices.ContainsFunc(l.attempts[i+1:], func(b attempt) bool { return b.Op == a.Op })
+		switch {
+		case at >= 0 && runs[at].BootID != "" && isLatest:
+			a.restore(runs[at])
+		case !a.isInDoubt():
+		case at >= 0 && !runs[at].Succeeded && now < a.doubtUntil:
+			a.restore(runs[at])
+		default:
+			a.lose()
+		}
+	}
+}
+
+// isInDoubt reports whether the run's node is expected to return; see [Log.Interrupted].
+func (a attempt) isInDoubt() bool { return a.answer == nil && a.doubtUntil > 0 }
+
+// lose fails a run whose node can no longer answer.
+func (a *attempt) lose() {
+	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}, true
+}
+
+// restore replaces what was assumed about a run with its node's report.
+func (a *attempt) restore(r RunReport) {
+	a.answer, a.isLost, a.isOutdated, a.doubtUntil = nil, false, false, 0
+	if r.Succeeded {
+		a.answer = &Answer{ID: a.ID, Op: a.Op, OK: true}
+	}
+}
+
+// currentRun returns the log's record of the run that an operation waits for, or the zero value if there is none.
+func (c *Coordinator) currentRun(o *op) attempt {
+	if at := slices.IndexFunc(c.log.attempts, func(a attempt) bool { return a.ID == o.runID }); at >= 0 {
+		return c.log.attempts[at]
+	}
+	return attempt{}
+}
+
+// Reconcile applies what the nodes have reported in an election that has left this DC in its role. The arguments
+// are those of [Coordinator.Adopt].
+func (c *Coordinator) Reconcile(
+	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
+) Output {
+	var out Output
+	m := callContext{now, wall, runners, &out}
+	for _, o := range c.sortedOps() {
+		if a := c.currentRun(o).answer; a != nil {
+			c.answer(m, o, *a)
+		}
+	}
+	c.adoptReported(m, levels, timeout)
+	return out
+}
+
+// adoptReported waits for the reported runs that belong to none of this coordinator's operations.
+func (c *Coordinator) adoptReported(m callContext, levels func(action, target string) [][]Device, timeout time.Duration) {
+	// The delay of a report is unknown, so only the boot ID can show that the target has not rebooted.
+	const unknownLag = 100 * 365 * 24 * time.Hour
+	for _, r := range c.log.reported {
+		req := Request{
+			ID: r.Op, Target: r.Target, Action: r.Requested, Client: r.Client, Origin: r.Origin,
+			Timeout: timeout, BootID: r.BootID,
+		}
+		if !c.log.awaitsResult(r.Op) {
+			// Another partition has ended the operation without the run's answer. A result is final, so the
+			// answer becomes the result of a new operation.
+			req.ID = r.ID
+		}
+		if !c.log.awaitsResult(req.ID) || r.Succeeded && (m.hasRunner(r.Target) || c.log.hasSuccessInTransit(r.Op)) {
+			continue
+		}
+		run := attempt{
+			Attempt: Attempt{ID: r.ID, Node: r.node, Device: r.Device, Action: r.Action, Lag: unknownLag},
+			began:   m.now, overdue: r.until,
+		}
+		if r.Succeeded {
+			run.answer = &Answer{ID: r.ID, OK: true}
+		}
+		c.awaitRun(m, req, run, levels)
+	}
+}
+
+// awaitsResult reports whether the log would record a new result for an operation.
+func (l *Log) awaitsResult(op string) bool {
+	_, ended := l.endOf(op)
+	return (!ended || l.assumed[op]) && !l.isInTransit(op)
+}
+
+// isInTransit reports whether this DC has sent a result that the group has not delivered yet.
+func (l *Log) isInTransit(op string) bool {
+	return slices.ContainsFunc(l.inTransit, func(e Event) bool { return e.ID == op })
+}
+
+func (l *Log) hasSuccessInTransit(op string) bool {
+	return slices.ContainsFunc(l.inTransit, func(e Event) bool { return e.ID == op && e.State == StateSuccess })
+}
