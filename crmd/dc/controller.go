@@ -125,7 +125,7 @@ func (d *Controller) Timer(name string) {
 	case timerRecheck:
 		d.transitions.recheck()
 	case timerRefence:
-		d.transitions.schedule("retrying a failed fencing")
+		d.fencer.onRetryTimer()
 	case timerCompute:
 		d.transitions.onSchedulerTimeout()
 	case timerMissing:

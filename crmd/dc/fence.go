@@ -142,7 +142,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
 		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
 		// The timer is set even after stonith-max-attempts, because the change that led to this plan may be a repair.
-		f.Emit(step.SetTimer{Name: timerRefence, At: f.Now.Mono + max(wait, minRecheckDelay)})
+		f.retryAfter(max(wait, minRecheckDelay))
 		f.transitions.skipAction(a)
 		return
 	}
@@ -192,7 +192,7 @@ func (f *fencer) scheduleRetry(action, target string) (wait time.Duration, again
 		return 0, false
 	}
 	wait = max(wait, minRecheckDelay)
-	f.Emit(step.SetTimer{Name: timerRefence, At: f.Now.Mono + wait})
+	f.retryAfter(wait)
 	return wait, true
 }
 

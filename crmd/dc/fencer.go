@@ -4,7 +4,9 @@
 package dc
 
 import (
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
@@ -29,6 +31,7 @@ type fencer struct {
 	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
 	postponed     map[string]string // for each target, the reason for postponing its unfencing that was last announced
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
+	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -83,6 +86,28 @@ func (f *fencer) notePlan(g *graph.Graph) {
 				f.planned[strings.ToLower(a.OnNode)] = true
 			}
 		}
+	}
+}
+
+// retryAfter requests a scheduler run for the end of a target's backoff.
+func (f *fencer) retryAfter(wait time.Duration) {
+	if at := f.Now.Mono + wait; !slices.Contains(f.retries, at) {
+		f.retries = append(f.retries, at)
+	}
+	f.setRetryTimer()
+}
+
+// onRetryTimer requests a scheduler run because a backoff has ended.
+func (f *fencer) onRetryTimer() {
+	f.retries = slices.DeleteFunc(f.retries, func(at time.Duration) bool { return at <= f.Now.Mono })
+	f.setRetryTimer()
+	f.transitions.schedule("retrying a failed fencing")
+}
+
+// setRetryTimer sets the timer for the backoff that ends first.
+func (f *fencer) setRetryTimer() {
+	if len(f.retries) > 0 {
+		f.Emit(step.SetTimer{Name: timerRefence, At: slices.Min(f.retries)})
 	}
 }
 
