@@ -104,7 +104,7 @@ func (w *world) fenceByHand(l Line) {
 	if target.remote != nil && target.remote.container != "" {
 		return
 	}
-	check := w.onFencingRequested(target)
+	check := w.onFencingRequested(w.adminNode(l, controllerDaemon), target)
 	w.command(l, func(t step.Token) step.Event {
 		return step.Fence{Token: t, Node: target.name, Action: "reboot"}
 	}, check)
@@ -246,9 +246,31 @@ func (w *world) removeNode(l Line) {
 			}
 			m.configured = false
 			w.onNodeListChanged()
-			w.command(l, func(t step.Token) step.Event { return step.RemoveNode{Token: t, Node: m.name} }, nil)
+			w.forgetNode(l, m)
 		})
 	})
+}
+
+// forgetNode has the cluster forget a node. If no controller runs or the command fails, the administrator
+// repeats it as soon as a healthy node has quorum.
+func (w *world) forgetNode(l Line, m *machine) {
+	var repeat func(error)
+	repeat = func(err error) {
+		if err == nil {
+			return
+		}
+		w.after(time.Second, func() {
+			if able := w.healthyQuorateNodes(); len(able) > 0 {
+				w.forgetNode(Line{Verb: l.Verb, Args: []Arg{{Name: "via", Value: able[0].name}}}, m)
+			} else {
+				repeat(err)
+			}
+		})
+	}
+	if w.adminNode(l, controllerDaemon) == nil {
+		repeat(errUnavailable)
+	}
+	w.command(l, func(t step.Token) step.Event { return step.RemoveNode{Token: t, Node: m.name} }, repeat)
 }
 
 func (w *world) onNodeListChanged() {

@@ -50,15 +50,19 @@ type fencingStatus struct {
 	// Before that, the cluster cannot have a record of the watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// failedToArm is set when the executor was not there to arm the watchdog. It is cleared when the
-	// machine feeds its watchdog as a healthy member, because only then can a quorum learn of it.
-	failedToArm bool
+	// leftUnarmed is set when the executor was not there to arm the watchdog, or when the controller has
+	// disarmed it and left services behind. It is cleared when the machine feeds its watchdog as a healthy
+	// member, because only then can a quorum learn of it.
+	leftUnarmed bool
+
+	requested requestedFencing // the latest agent that ran for the administrator in this boot
 
 	// incoming holds the latest migrate_to agent of each resource that has begun to migrate to the machine. The entry
 	// stays until an agent on the machine has found out whether the resource arrived, or has stopped it.
 	incoming map[string]*agentRun
 	// inDoubt holds the resources whose agent has failed or was interrupted in this boot, and that have not been
-	// stopped or probed since. Chance decides whether such an agent leaves a service behind.
+	// stopped or probed since. Chance decides whether such an agent leaves a service behind. The source of a
+	// migration is also in doubt until migrate_from succeeds, because an agent may do all of its work there.
 	inDoubt map[string]bool
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
@@ -76,6 +80,15 @@ type fencingStatus struct {
 	lostServices map[string]*service
 }
 
+// A requestedFencing describes a fence agent that started while the administrator was waiting for a fencing.
+type requestedFencing struct {
+	op     string // the ID of the fencing operation
+	runner *machine
+	// outlivesAnswer is set if the administrator got a failure from a node outside the runner's ring. The
+	// runner's partition does not know of that answer, so the request still holds there.
+	outlivesAnswer bool
+}
+
 // noteFencingCause records a fault for which the cluster may fence a machine.
 func (w *world) noteFencingCause(m *machine, cause string) {
 	m.fencingStatus.cause, m.fencingStatus.healthySince = cause, 0
@@ -85,6 +98,7 @@ func (w *world) onBoot(m *machine) {
 	st := &m.fencingStatus
 	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
 	st.deception, st.inDoubt, st.armed = undeceived, map[string]bool{}, false
+	st.requested = requestedFencing{}
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
@@ -178,6 +192,7 @@ func (w *world) onCleanLeave(b *bus) {
 	// to report the last stops, and the node did not leave in the middle of its join.
 	st := &m.fencingStatus
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
+	st.leftUnarmed = st.leftUnarmed || !st.armed && m.mayHaveServices()
 	if !m.mayHaveServices() && !connected && st.lastingCause == "" && reported {
 		w.recordKnownDown(m, b, orderlyShutdown)
 	}
@@ -206,6 +221,22 @@ func (st *fencingStatus) settleMigration(op lrmd.Op) {
 	if run != nil && (run.over || !run.m.on || run.m.bootedAt > run.began) &&
 		slices.Contains([]string{"probe", "stop", "migrate_from"}, actionName(op)) {
 		delete(st.incoming, op.Resource)
+	}
+}
+
+// updateDoubts records what a successful operation shows about the machines that may run its resource.
+func (w *world) updateDoubts(m *machine, op lrmd.Op) {
+	switch actionName(op) {
+	case "stop", "probe":
+		delete(m.fencingStatus.inDoubt, op.Resource)
+	case "migrate_to":
+		if !op.Agent.IsConnection() {
+			m.fencingStatus.inDoubt[op.Resource] = true
+		}
+	case "migrate_from":
+		if source := w.machine(op.Params["CRM_meta_migrate_source"]); source != nil {
+			delete(source.fencingStatus.inDoubt, op.Resource)
+		}
 	}
 }
 
@@ -262,9 +293,7 @@ func (w *world) onResult(m *machine, res lrmd.Result) {
 	}
 	if ok && res.Status == lrmd.StatusDone {
 		m.fencingStatus.settleMigration(op)
-		if op.Action == "stop" || actionName(op) == "probe" {
-			delete(m.fencingStatus.inDoubt, op.Resource)
-		}
+		w.updateDoubts(m, op)
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
@@ -348,9 +377,10 @@ func (w *world) causeToFence(m *machine) string {
 
 // checkFencing checks that fencing is justified. It runs just as the fence agent starts,
 // after any delay. That is the cluster's last chance to cancel the fencing.
-func (w *world) checkFencing(by, target *machine) {
+func (w *world) checkFencing(by, target *machine, op string) {
 	st := &target.fencingStatus
 	if st.requests > 0 {
+		st.requested = requestedFencing{op: op, runner: by}
 		return
 	}
 	informed := controllersOf(by.bus)
@@ -366,6 +396,7 @@ func (w *world) checkFencing(by, target *machine) {
 	switch {
 	case known:
 		w.fail("G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
+	case st.requested.outlivesAnswer && st.requested.op == op:
 	case w.causeToFence(target) == "" && inSameGroup(by, target):
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
 	}
@@ -380,7 +411,7 @@ func (w *world) checkReset(m *machine) {
 
 // onFencingRequested records an administrator's request to fence a machine. It returns a
 // function that checks the cluster's answer.
-func (w *world) onFencingRequested(target *machine) func(error) {
+func (w *world) onFencingRequested(via, target *machine) func(error) {
 	st := &target.fencingStatus
 	st.requests++
 	boots, resets := target.boots, st.resets
@@ -389,6 +420,9 @@ func (w *world) onFencingRequested(target *machine) func(error) {
 		// longer fed.
 		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
+		if r := &st.requested; err != nil && r.runner != nil && !sameRing(via, r.runner) {
+			r.outlivesAnswer = true
+		}
 		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > causeExpiry
 		// A watchdog does not reset a node that runs no resources. Watchdog fencing
 		// promises only that nothing runs on the node.

@@ -31,7 +31,8 @@ type recovery struct {
 	waited   time.Duration // the waiting time that counts toward recoveryTime
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
-	anyFault bool // some operation has failed
+	anyFault bool          // some operation has failed
+	causeAt  time.Duration // the time of the latest step that may justify a stop
 	stopping []*machine
 	of       *etree.Element // the configuration from which the settings map was built
 	settings map[string]*etree.Element
@@ -75,10 +76,21 @@ func (w *world) beforeStep(l Line) {
 	}
 	rc := &w.recovery
 	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
-	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime))
+	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt))
+	if !harmless {
+		rc.causeAt = w.now
+	}
 	w.noteNewWork()
 	w.noCauseToStop, w.activeAt = calm, w.now
 	w.faultsUntil = max(w.faultsUntil, w.now)
+}
+
+// hasAgentSince reports whether an agent has been running since a given time. A cluster with a hung monitor
+// looks quiet, although the stops that a step has caused may be waiting for that monitor.
+func (w *world) hasAgentSince(at time.Duration) bool {
+	return slices.ContainsFunc(w.machines, func(m *machine) bool {
+		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
+	})
 }
 
 // probationTime is how long a controller must stay up after a crash loop before its node gets resources
@@ -200,10 +212,10 @@ func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	return showsFencingFailure(able[0], m, "no record that "+m.name+" arms a watchdog")
 }
 
-// showsUnarmedWatchdog reports whether a node could not arm its watchdog while it had quorum, and the
-// status says so. No watchdog will reset such a node.
+// showsUnarmedWatchdog reports whether a node was without a watchdog when a quorum last heard from its
+// controller, and the status says so. The cluster cannot rely on a watchdog to reset such a node.
 func showsUnarmedWatchdog(m *machine, able []*machine) bool {
-	return m.fencingStatus.failedToArm && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
+	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
 }
 
 // showsFencingFailure reports whether a node's status gives a reason for the last fencing result of a target.

@@ -340,7 +340,7 @@ func (c *controller) feed(a step.Feed) {
 	case a.IfQuorate && (!b.running() || !b.quorate()):
 	case !c.m.procs[executorDaemon].running():
 		if st := &c.m.fencingStatus; !st.armed {
-			st.failedToArm = true
+			st.leftUnarmed = true
 		}
 		c.deliver(answerStream, step.Fed{Timeout: a.Timeout, Err: errUnavailable})
 	default:

@@ -68,7 +68,7 @@ func (c *controller) runFence(a step.RunFence) {
 		run.seenBoot = w.device.seenBoots[sighting{c.m, target}]
 		fault := w.device.faultAt(w.now)
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
-		w.checkFencing(c.m, target)
+		w.checkFencing(c.m, target, a.Run.Op)
 		w.trigger(moment{kind: "fence", node: target, peer: c.m})
 		takes := w.cfg.fenceTime + w.randomBetween(0, 300*time.Millisecond)
 		if fault == "hangs" || takes > a.Run.Timeout {

@@ -288,7 +288,7 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 		m.fencingStatus.armedWithQuorum = true
 	}
 	if m.isHealthy() {
-		m.fencingStatus.failedToArm = false
+		m.fencingStatus.leftUnarmed = false
 	}
 	fed := m.watchdog
 	m.w.after(timeout, m.untilPowerLoss(func() {
