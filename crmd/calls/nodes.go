@@ -5,24 +5,58 @@ package calls
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
 )
 
-// removeNode tells all controllers to forget a node that has permanently left the cluster.
+// removeNode tells all controllers to forget a node that has permanently left the cluster. The reply waits
+// for the delivery of that message, because this node may already be cut off without knowing it.
 func (b *Book) removeNode(ev step.RemoveNode) error {
-	if n := b.Peers.ByName(ev.Node); n != nil && n.Ring {
-		return fmt.Errorf("%w: node %s is a member of the ring", crmd.ErrInvalid, ev.Node)
+	if err := b.checkOutsideRing(ev.Node); err != nil {
+		return err
 	}
 	if remote := b.Remote(ev.Node); remote != "" && len(b.Holders(remote)) > 0 {
 		return fmt.Errorf("%w: remote node %s is connected: stop or delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
+	if b.Member == (messaging.MemberID{}) {
+		return crmd.ErrNoDC
+	}
+	b.removals[ev.Token] = ev.Node
 	b.Send(&wire.Message{RemoveNode: &wire.RemoveNode{Name: ev.Node}})
-	b.reply(ev.Token, nil)
 	return nil
+}
+
+func (b *Book) checkOutsideRing(node string) error {
+	if n := b.Peers.ByName(node); n != nil && n.Ring {
+		return fmt.Errorf("%w: node %s is a member of the ring", crmd.ErrInvalid, node)
+	}
+	return nil
+}
+
+// RemovalDelivered replies to the calls that asked to remove a node. They fail if the node has returned
+// meanwhile, because the controllers then ignore the message.
+func (b *Book) RemovalDelivered(node string) {
+	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
+		if b.removals[t] == node {
+			delete(b.removals, t)
+			b.reply(t, b.checkOutsideRing(node))
+		}
+	}
+}
+
+// failRemovals fails the pending removals, because a controller has left without hearing of them.
+func (b *Book) failRemovals(gone *peer.Node) {
+	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
+		b.reply(t, fmt.Errorf("%w: %s left the cluster during the removal of %s; repeat the command on a node with quorum",
+			crmd.ErrNoNode, gone.Name, b.removals[t]))
+	}
+	clear(b.removals)
 }
 
 // onlineNode returns the named node, or an error if the node is not online.

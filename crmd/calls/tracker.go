@@ -28,6 +28,8 @@ type Book struct {
 	forgets map[string]*forgetCall
 	byID    map[string]string // maps a Forget or Fail message's ID to its key in forgets
 	asks    map[string]askCall
+
+	removals map[step.Token]string // the node that each call removes
 }
 
 type fenceCall struct {
@@ -52,6 +54,7 @@ func New(c *view.Cluster) *Book {
 	return &Book{
 		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
 		forgets: map[string]*forgetCall{}, byID: map[string]string{}, asks: map[string]askCall{},
+		removals: map[step.Token]string{},
 	}
 }
 
@@ -80,7 +83,7 @@ func (b *Book) Call(ev step.Event) bool {
 	default:
 		return false
 	}
-	if len(b.fences)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks) >= maxCalls {
+	if len(b.fences)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
 		b.reply(t, crmd.ErrBusy)
 	} else if err := begin(); err != nil {
 		b.reply(t, err)
@@ -99,6 +102,7 @@ func requireNodeName(node string, begin func() error) func() error {
 
 // dropCall drops a call whose caller has stopped waiting.
 func (b *Book) dropCall(t step.Token) {
+	delete(b.removals, t)
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
 	for id, f := range b.forgets {
@@ -119,6 +123,7 @@ func (b *Book) dropCall(t step.Token) {
 
 // NodeGone fails the requests that are waiting for an answer from a node that has left.
 func (b *Book) NodeGone(n *peer.Node) {
+	b.failRemovals(n)
 	for _, id := range slices.Sorted(maps.Keys(b.asks)) {
 		if call := b.asks[id]; call.node == n.ID {
 			delete(b.asks, id)

@@ -53,6 +53,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		}
 	case m.RemoveNode != nil:
 		c.onRemoveNode(m.RemoveNode.Name)
+		c.calls.RemovalDelivered(m.RemoveNode.Name)
 	case m.Ask != nil && m.Ask.To == 0:
 		if from == c.view.Member {
 			c.node.OnEcho(m.Ask)
