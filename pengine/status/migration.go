@@ -235,8 +235,7 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if rc == ExitOK && status == ExecDone {
-		r.Role = RoleStopped
-		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
+		h.leaveSource()
 		return
 	}
 	r.Role = RoleStarted
@@ -278,6 +277,29 @@ func (h *entry) handleMigrateToSuccess() {
 		r.Set(Failed | StopIfFailed)
 		r.Clear(Migratable)
 	}
+}
+
+// leaveSource handles the source of a migration that has succeeded on both nodes. The stop that remains only
+// cleans up, so a source that has shut down is not fenced for it. That node's history of the resource is
+// deleted instead, because it would show an unfinished migration as soon as the target's history is erased.
+func (h *entry) leaveSource() {
+	r, n := h.r, h.n
+	r.Role = RoleStopped
+	if !n.Online && !n.Unclean && n.Expected == "down" && h.isRecordedByQuorate() && h.isLatest() {
+		h.c.addIntent(Intent{Kind: IntentDeleteHistory, Rsc: r, Node: n})
+		return
+	}
+	r.DanglingMigrations = append([]*Node{n}, r.DanglingMigrations...)
+}
+
+// isLatest reports whether the resource's history on the node has no newer entry of any kind.
+func (h *entry) isLatest() bool {
+	for op := range document.Children(h.xml.Parent(), "lrm_rsc_op") {
+		if NewerOp(op, h.xml) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (h *entry) handleMigrateToFailure() {
