@@ -78,7 +78,7 @@ func (l *Node) compareRemotes() {
 		case !r.live:
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
-		case len(r.held) == 0 && l.heldElsewhere(r):
+		case len(r.held) == 0 && l.isContested(r):
 			// After a partition, two cluster nodes may both claim the connection until one
 			// of them notices that it is no longer connected.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
@@ -86,6 +86,17 @@ func (l *Node) compareRemotes() {
 			l.writeRemoteState(r)
 		}
 	}
+}
+
+// isContested reports whether another member claims the connection to a remote node, and has not
+// recorded that it lost the connection.
+func (l *Node) isContested(r *remote) bool {
+	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool {
+		conn := l.HistoryOf(n.UUID(), r.name)
+		failure := document.ChildWith(conn, "lrm_rsc_op", "id", r.name+"_last_failure_0")
+		hasFailed := failure != nil && status.HistoryInterval(failure) > 0 && status.NewerOp(failure, history.Last(conn)) > 0
+		return n.ID != l.Cfg.Self && !hasFailed
+	})
 }
 
 func (l *Node) heldElsewhere(r *remote) bool {

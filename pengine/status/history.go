@@ -90,6 +90,10 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	saved := r.Role
 	r.Role = RoleUnknown
 	SortOps(ops)
+	if c.hasLostConnectionToPeer(r, n, ops) {
+		ops, r.Role = nil, RoleStopped
+		r.DanglingMigrations = append(r.DanglingMigrations, n)
+	}
 	var lastFailure *etree.Element
 	onFail := OnFailIgnore
 	for _, op := range ops {

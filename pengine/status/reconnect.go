@@ -97,10 +97,28 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 // nothing about the remote node, but with a reconnect_interval it would get that node fenced.
 func (h *entry) isFailureOfFormerHolder() bool {
 	c, r := h.c, h.r
-	if r.ReconnectMS == 0 || h.intervalMS == 0 || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, h.n) {
+	return r.ReconnectMS > 0 && h.intervalMS > 0 && c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
+}
+
+// hasLostConnectionToPeer reports whether a member's sorted history of a remote connection ends with a failed monitor,
+// possibly followed by a pending stop, although another member holds that connection without a failure. As with
+// [entry.isFailureOfFormerHolder], the remote node is not at fault. Only the stop on the former holder is left to do.
+func (c *Cluster) hasLostConnectionToPeer(r *Resource, n *Node, ops []*etree.Element) bool {
+	if !r.Is(IsConnection) || r.Launcher != nil || !n.Online || n.Unclean || n.Maintenance {
 		return false
 	}
-	return slices.ContainsFunc(c.Nodes, func(n *Node) bool {
+	for _, op := range slices.Backward(ops) {
+		if ExecStatus(intAttr(op, "op-status", 0)) != ExecPending || document.Get(op, "operation") != "stop" {
+			return document.ID(op) == r.ID+"_last_failure_0" && uintAttr(op, "interval") > 0 && c.hasWorkingHolder(r)
+		}
+	}
+	return false
+}
+
+// hasWorkingHolder reports whether a member holds a connection without a failure. For compatibility,
+// the result is always false for a CIB that comes from Pacemaker.
+func (c *Cluster) hasWorkingHolder(r *Resource) bool {
+	return c.IsRunByQuorate() && slices.ContainsFunc(c.Nodes, func(n *Node) bool {
 		return n.Online && !n.Unclean && c.holdsConnection(n, r)
 	})
 }
