@@ -238,6 +238,11 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// Probe the node right away, so that the DC learns which resources run there. If the node
 		// went down before it was probed, the DC would have to fence it a second time.
 		return n.isBlocked(a)
+	case isProbe(a) && a.RouterNode != "" && a.RouterNode != a.OnNode:
+		// A remote node that loses its connection before it is probed may have to be fenced. Its probes
+		// therefore wait only for the actions that affect the node itself.
+		return n.blockedNodes[a.OnNode] || n.blocked[n.rel.setOf(a.OnNode)] ||
+			n.isBlocked(a) && (n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver))
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver)
 	case a.Operation == "stop" && a.Primitive != nil && n.migrationNodes[a.Primitive.ID]:
