@@ -29,7 +29,13 @@ var (
 
 func (t *testRun) testResourceAgent(ctx context.Context) error {
 	t.call, t.defaultTimeout = t.callResource, status.DefaultTimeoutMS*time.Millisecond
-	if id := t.findDuplicate(ctx); id != "" {
+	id, err := t.findDuplicate(ctx)
+	switch {
+	case cibsource.Code(err) == exit.Disconnect:
+		t.printLine("skip", "cluster", "cibd is not running here; make sure that no other node runs this service")
+	case err != nil:
+		return exit.Errorf(exit.Unsafe, "cannot check whether the cluster already runs this service: %s", cibsource.Words(err))
+	case id != "":
 		return exit.Errorf(exit.Unsafe, "the cluster already runs this service as %s, so the test would start it twice: run crm resource stop %[1]s, or test with other parameters", id)
 	}
 	found := t.runStep(ctx, probe)
@@ -116,23 +122,23 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 // findDuplicate looks for a running cluster resource that the agent test could interfere with, and
 // returns its ID or "". Such a resource uses the agent under test. It also has the same name as the
 // test resource, or the same parameters, or the same value for a parameter that must be unique.
-func (t *testRun) findDuplicate(ctx context.Context) string {
+func (t *testRun) findDuplicate(ctx context.Context) (string, error) {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {
-		return "" // the CIB cannot be read, usually because no cluster runs on this machine
+		return "", err
 	}
 	c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 	if err != nil {
-		return ""
+		return "", err
 	}
 	for _, n := range c.Nodes {
 		for _, r := range n.Running {
 			if document.Get(r.XML, "type") == t.agent.Type && (r.XMLID() == t.name || t.overlaps(c.Params(r, n))) {
-				return r.XMLID()
+				return r.XMLID(), nil
 			}
 		}
 	}
-	return ""
+	return "", nil
 }
 
 func (t *testRun) overlaps(params map[string]string) bool {

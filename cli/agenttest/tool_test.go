@@ -82,3 +82,32 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadableCIBIsNotTakenForEmptyCluster(t *testing.T) {
+	for name, tc := range map[string]struct {
+		file, says string
+		code       exit.Code
+	}{
+		"damaged CIB": {"usr/lib/ocf/resource.d/t/a", "cannot check whether the cluster already runs", exit.Unsafe},
+		"no daemon":   {"", "cibd is not running here", exit.OK},
+	} {
+		dir := t.TempDir()
+		agent := filepath.Join(dir, "usr/lib/ocf/resource.d/t/a")
+		if err := os.MkdirAll(filepath.Dir(agent), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(agent, []byte(strings.Replace(fakeAgent, "FAULT", "", 1)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		env := map[string]string{}
+		if tc.file != "" {
+			env["CIB_file"] = filepath.Join(dir, tc.file)
+		}
+		var out strings.Builder
+		io := &cli.IO{Stdout: &out, Stderr: &out, Paths: paths.Tree{Root: dir}, Env: func(k string) string { return env[k] }}
+		code := exit.Code(Tools()[0].Run(t.Context(), io, []string{"test", "ocf:t:a"}))
+		if code != tc.code || !strings.Contains(out.String(), tc.says) {
+			t.Errorf("%s: exit code %d\n%s", name, code, &out)
+		}
+	}
+}
