@@ -4,11 +4,12 @@
 package history
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -21,17 +22,31 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ActiveList returns the sorted, space-separated IDs of the resources that were started or found on
-// this node and have not been seen stopped since. It omits a resource that is only suspected because of
-// a failed probe, so that resource-discovery=never and a cleanup still end such failures.
-func (n *Node) ActiveList() string {
-	var ids []string
-	for _, i := range n.instances.List() {
-		if i.Known() {
-			ids = append(ids, i.Resource)
-		}
+// ActiveList lists the resources that were started or found on this node and have not been seen stopped
+// since, in the format of [activelist.Attr]. It omits a resource that is only suspected because of a
+// failed probe, so that resource-discovery=never and a cleanup still end such failures. The argument
+// lists the resources whose history is about to be erased.
+func (n *Node) ActiveList(erased []string) string {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(n.instances)), func(id string) bool { return !n.instances[id].Known() })
+	var released []string
+	if n.Released != nil {
+		released = n.Released(ids, erased)
 	}
-	return strings.Join(ids, " ")
+	var list []activelist.Entry
+	for _, id := range ids {
+		if slices.Contains(released, id) {
+			continue
+		}
+		a := n.instances[id].Agent
+		e := activelist.Entry{ID: id, Class: a.Class, Provider: a.Provider, Type: a.Type}
+		for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
+			if r != nil && a.IsConnection() {
+				e.Container = cmp.Or(e.Container, r.Container())
+			}
+		}
+		list = append(list, e)
+	}
+	return activelist.Format(list)
 }
 
 // copyInstance updates the fields of r that mirror its instance.

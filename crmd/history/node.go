@@ -13,6 +13,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
@@ -130,6 +131,10 @@ func showsNotRunning(probe *etree.Element) bool {
 
 // A Node is the operation history of this node.
 type Node struct {
+	// Released returns those of the given active resources that the cluster no longer manages.
+	// The second argument lists the resources whose history is about to be erased. Released may be nil.
+	Released func(active, erased []string) []string
+
 	uuid, name string
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
@@ -382,8 +387,8 @@ func sameRun(a, b *etree.Element) bool {
 // LRM builds the whole <lrm> element of the node.
 func (n *Node) LRM() *etree.Element {
 	lrm := document.New("lrm", "id", n.uuid)
-	if active := n.ActiveList(); active != "" {
-		document.Set(lrm, status.WasActiveAttr, active)
+	if active := n.ActiveList(nil); active != "" {
+		document.Set(lrm, activelist.Attr, active)
 	}
 	list := document.Add(lrm, "lrm_resources")
 	for _, r := range n.Resources() {

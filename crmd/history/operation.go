@@ -12,6 +12,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -74,9 +75,9 @@ func Lines(lrm *etree.Element) []string {
 			}, " "))
 		}
 	}
-	for id := range strings.FieldsSeq(document.Get(lrm, status.WasActiveAttr)) {
-		if !recorded[id] {
-			list = append(list, id+" "+status.WasActiveAttr)
+	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
+		if !recorded[e.ID] {
+			list = append(list, e.ID+" "+activelist.Attr)
 		}
 	}
 	slices.Sort(list)

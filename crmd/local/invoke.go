@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // invoke executes an action that the DC has ordered.
@@ -107,15 +106,8 @@ func (l *machine) ackAfter(key string) func(cib.Version, error) {
 
 // forgetResource forgets a resource's history, so that it is probed again.
 func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
-	l.listActive()
+	l.listActive(rsc)
 	l.eraseHistory(rsc, then)
-}
-
-// listActive records in the CIB which resources are active here. The scheduler then probes them when their
-// history is gone, even if the configuration disables probes on this node.
-func (l *machine) listActive() {
-	lrm := document.New("lrm", "id", l.uuid, status.WasActiveAttr, l.history.ActiveList())
-	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
 // eraseHistory deletes a resource's history from the executor, the controller and the CIB. Call
@@ -272,11 +264,14 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// resourcesWithHistory maps each resource with a history on this machine to whether that history
-// contains a failure. Only the DC records operations that were not answered in time, so the method
+// resourcesWithHistory maps each resource that has a history on this machine, or is listed as active
+// there, to whether it has a failure. Only the DC records operations that were not answered in time, so the method
 // reads the CIB as well as the local history.
 func (l *machine) resourcesWithHistory() map[string]bool {
 	list := map[string]bool{}
+	for id := range l.shownAsActive() {
+		list[id] = false
+	}
 	for _, r := range l.history.Resources() {
 		list[r.ID] = slices.ContainsFunc(slices.Collect(maps.Values(r.Records)), history.IsFailure)
 	}

@@ -71,7 +71,7 @@ type agent struct {
 }
 
 func newMachine(c *view.Cluster, uuid, name string) *machine {
-	return &machine{
+	l := &machine{
 		Cluster: c, uuid: uuid, name: name, history: history.NewNode(uuid, name),
 		accepted:       map[string]lrmd.Op{},
 		unacknowledged: map[string]bool{},
@@ -83,6 +83,8 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
 	}
+	l.history.Released = l.released
+	return l
 }
 
 type resultSummary struct {

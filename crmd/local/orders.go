@@ -94,7 +94,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 		return
 	}
 	why := ""
-	m.listActive()
+	m.listActive(list...)
 	for _, rsc := range list {
 		forget := m.eraseHistory
 		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {

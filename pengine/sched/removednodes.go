@@ -68,7 +68,9 @@ func (s *scheduler) isLostRemovedGuest(n *node) bool {
 	if !n.IsGuest() || n.Online || !n.Connection.Is(status.Removed) || !s.c.WasInUse(n) {
 		return false
 	}
-	return len(n.Connection.Launcher.ActiveOn) > 0 && slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
+	container := s.of[n.Connection.Launcher]
+	mayRun := len(container.ActiveOn) > 0 || slices.ContainsFunc(s.nodes, container.isReportedBy)
+	return mayRun && slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
 // awaitRemovedReplicas makes the promotions in a bundle wait for the containers of its removed replicas.

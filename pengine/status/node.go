@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 )
 
 // AttrName is the built-in node attribute that holds the node's name.
@@ -47,8 +48,10 @@ type Node struct {
 	// It is also set if the node was disconnected with Unprobed resources.
 	RemoteInUse bool
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
-	// have no history there. See [UnprobedAttr] and [WasActiveAttr].
+	// have no history there. See [UnprobedAttr] and [activelist.Attr].
 	Unprobed []string
+	// removedUnprobed lists such resources if they are no longer configured.
+	removedUnprobed []activelist.Entry
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool

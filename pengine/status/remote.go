@@ -16,29 +16,11 @@ import (
 // resources that may have been active without any history when the node was last connected or disconnected.
 const UnprobedAttr = "unprobed"
 
-// WasActiveAttr is an attribute of any node's lrm element. It lists, separated by spaces, the resources that
-// were active on the node when it last deleted or replaced operation history.
-const WasActiveAttr = "was_active"
-
 // unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. The list alone may be out
 // of date, because a holder of an earlier release never updates it.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
-	return c.withoutResult(n, document.Get(state, UnprobedAttr))
-}
-
-// erasedOn returns the resources in a node's [WasActiveAttr] that still need a probe.
-func (c *Cluster) erasedOn(n *Node, state *etree.Element) []string {
-	return c.withoutResult(n, document.Get(document.Child(state, "lrm"), WasActiveAttr))
-}
-
-// withoutResult returns the resources in a space-separated list that are still configured and have no result on
-// a node.
-func (c *Cluster) withoutResult(n *Node, list string) []string {
-	isPending := func(op *etree.Element) bool { return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending }
-	return slices.DeleteFunc(strings.Fields(list), func(id string) bool {
-		ops, _, _ := SortedHistory(c.History(n.Name, id))
-		hasResult := len(ops) > 0 && !slices.ContainsFunc(ops, isPending)
-		return hasResult || c.FindResource(StripInstance(id), MatchBasename) == nil
+	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
+		return c.hasResult(n, id) || !c.isConfigured(id)
 	})
 }
 
@@ -129,4 +111,21 @@ func (n *Node) hasActiveHistory(c *Cluster) bool {
 		}
 	}
 	return false
+}
+
+// linkRemovedGuests links each removed guest connection to its container, once a history has revealed that
+// container. The container of a bundle's replica need not run on the node that holds the connection.
+//
+// Pacemaker links only the containers that it knows when it reads the connection's history.
+func (c *Cluster) linkRemovedGuests() {
+	for _, n := range c.Nodes {
+		conn := n.Connection
+		if conn == nil || conn.Launcher != nil || !conn.Is(RemovedLaunched) || !c.IsRunByQuorate() {
+			continue
+		}
+		if l := c.FindResource(document.Get(conn.XML, "container"), MatchHistory); l != nil && l != conn {
+			conn.Launcher = l
+			l.Launched = append(l.Launched, conn)
+		}
+	}
 }

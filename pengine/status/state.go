@@ -112,13 +112,13 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
 			if connected { // a disconnect brings UnprobedAttr up to date
-				n.Unprobed = append(n.Unprobed, c.erasedOn(n, e)...)
+				c.unpackActiveList(n, e)
 			}
 		}
 		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
 		return
 	}
-	n.Unprobed = c.erasedOn(n, e)
+	c.unpackActiveList(n, e)
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
 	if value.True(n.Attrs["standby"]) {
 		n.Standby = true
@@ -355,7 +355,8 @@ func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 			c.unpackRemoteAttrs(n, e)
 		}
 		n.unpacked = true
-		c.unpackHistory(n, e)
+		c.unpackHistory(n, c.withAssumedHistories(n, e))
+		c.linkRemovedGuests()
 		any = true
 	}
 	return any

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// listActive records in the CIB which resources are active here, before the history of the given
+// resources is erased. The scheduler then probes an active resource even if the configuration disables
+// probes on this node, and stops it if it is removed from the configuration before the probe.
+func (l *machine) listActive(erased ...string) {
+	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(erased))
+	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
+}
+
+// released returns the active resources that the cluster must leave alone. An administrator releases a
+// resource by removing it from the configuration and then erasing its history, usually in maintenance
+// mode. The executor still knows such a resource, but the CIB no longer shows it.
+func (l *machine) released(active, erased []string) []string {
+	shown := l.shownAsActive()
+	for _, id := range erased {
+		delete(shown, id)
+	}
+	var config *status.Cluster
+	var list []string
+	for _, id := range active {
+		if shown[id] || l.Root == nil {
+			continue
+		}
+		if config == nil {
+			c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+			if err != nil {
+				return nil
+			}
+			config = c
+		}
+		if config.FindResource(status.StripInstance(id), status.MatchBasename) == nil {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+// shownAsActive returns the set of resources that the CIB shows as possibly active here.
+func (l *machine) shownAsActive() map[string]bool {
+	lrm, shown := document.Child(l.NodeState(l.uuid), "lrm"), map[string]bool{}
+	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
+		shown[e.ID] = true
+	}
+	for r := range document.All(lrm, "lrm_resource") {
+		if history.Runs(history.Last(r)) {
+			shown[document.ID(r)] = true
+		}
+	}
+	return shown
+}

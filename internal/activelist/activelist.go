@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package activelist
+
+import (
+	"net/url"
+	"strings"
+)
+
+// Attr is the attribute of an lrm element that holds the list.
+const Attr = "was_active"
+
+// An Entry describes an active resource well enough to stop it after it has been removed from the
+// configuration.
+type Entry struct {
+	ID                    string
+	Class, Provider, Type string
+	Container             string // the container of a guest node's connection, or ""
+}
+
+func (e *Entry) fields() []*string {
+	return []*string{&e.ID, &e.Class, &e.Provider, &e.Type, &e.Container}
+}
+
+// Format returns the value of [Attr]. Spaces separate the entries, and slashes separate their fields.
+func Format(list []Entry) string {
+	words := make([]string, 0, len(list))
+	for _, e := range list {
+		var parts []string
+		for _, f := range e.fields() {
+			parts = append(parts, url.PathEscape(*f))
+		}
+		words = append(words, strings.TrimRight(strings.Join(parts, "/"), "/"))
+	}
+	return strings.Join(words, " ")
+}
+
+// Parse is the inverse of [Format]. It leaves missing and invalid fields empty, and ignores extra ones.
+func Parse(text string) []Entry {
+	var list []Entry
+	for word := range strings.FieldsSeq(text) {
+		var e Entry
+		for _, f := range e.fields() {
+			var part string
+			part, word, _ = strings.Cut(word, "/")
+			*f, _ = url.PathUnescape(part)
+		}
+		list = append(list, e)
+	}
+	return list
+}

@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
+)
+
+// This file handles the resources that were active when a refresh or a restart of the executor erased
+// their history. Such a resource is probed. If it has been removed from the configuration, it cannot be
+// probed, so it counts as active and is stopped.
+
+// unpackActiveList reads a node's list of active resources. Call it before any history is unpacked,
+// because the histories add removed resources to the cluster.
+func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
+	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
+		switch {
+		case c.hasResult(n, e.ID):
+		case c.isConfigured(e.ID):
+			n.Unprobed = append(n.Unprobed, e.ID)
+		default:
+			n.removedUnprobed = append(n.removedUnprobed, e)
+		}
+	}
+}
+
+// hasResult reports whether a resource has a history on a node, and none of its operations there is pending.
+func (c *Cluster) hasResult(n *Node, id string) bool {
+	ops := historyEntries(c.History(n.Name, id))
+	return len(ops) > 0 && !slices.ContainsFunc(ops, isPendingEntry)
+}
+
+func isPendingEntry(op *etree.Element) bool {
+	return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending
+}
+
+func (c *Cluster) isConfigured(historyID string) bool {
+	return c.FindResource(StripInstance(historyID), MatchBasename) != nil
+}
+
+// withAssumedHistories returns a node's node_state, or a copy in which the removed resources that were
+// never probed again appear as active. The list of a node that is known to be down is out of date.
+func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Element {
+	if len(n.removedUnprobed) == 0 || !n.Online && !n.Unclean || document.At(state, "lrm", "lrm_resources") == nil {
+		return state
+	}
+	showsState := func(op *etree.Element) bool {
+		return !isPendingEntry(op) || !isProbeEntry(op) && document.Get(op, "operation") != "stop"
+	}
+	state = document.Clone(state)
+	list := document.At(state, "lrm", "lrm_resources")
+	for _, e := range n.removedUnprobed {
+		recorded, assumed := document.ChildWith(list, "lrm_resource", "id", e.ID), assumedHistory(e, n)
+		if assumed == nil || slices.ContainsFunc(historyEntries(recorded), showsState) {
+			continue
+		}
+		if recorded != nil {
+			list.RemoveChild(recorded)
+		}
+		list.AddChild(assumed)
+	}
+	return state
+}
+
+// assumedHistory returns an lrm_resource element that shows a resource as started, or nil if the resource
+// needs no stop. A refresh keeps the history of a working connection, so a guest's connection is shown as
+// failed, and the guest is fenced. The state of a remote node is tracked without its connection.
+func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
+	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
+	if e.Provider != "" {
+		document.Set(history, "provider", e.Provider)
+	}
+	add := func(id, task, interval, call, rc string) {
+		document.Add(history, "lrm_rsc_op", "id", e.ID+id, "operation", task, "operation_key", e.ID+"_"+task+"_"+interval,
+			"interval", interval, "call-id", call, "rc-code", rc, "op-status", "0", "on_node", n.Name,
+			"transition-key", "0:0:0:00000000-0000-0000-0000-000000000000")
+	}
+	add("_last_0", "start", "0", "1", "0")
+	if !isConnection(history) {
+		return history
+	}
+	if e.Container == "" {
+		return nil
+	}
+	document.Set(history, "container", e.Container)
+	add("_last_failure_0", "monitor", "30000", "2", "1")
+	return history
+}
