@@ -6,6 +6,7 @@ package shipped
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -42,40 +43,85 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	if f.dir == "" {
 		return c.failFilesystem(err)
 	}
+	list, err := readMounts()
+	if err != nil {
+		return c.fail(agents.GenericError, "%v", err)
+	}
+	d := f.findDisk(list)
 	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {
-		out, left, err := c.unmountAll(ctx, f)
+		busy, err := c.unmountEverywhere(ctx, f, d)
 		if err != nil {
 			return c.fail(agents.GenericError, "%v", err)
 		}
-		if left == "" {
+		if busy == nil {
 			return agents.OK
 		}
-		c.printExitReason("unmount of %s: %s", left, out)
+		c.printExitReason("%s", busy.reason)
 		sig, taken := syscall.SIGTERM, time.Since(began)
 		if taken >= stopTimeout/2 {
 			sig = syscall.SIGKILL
 		}
-		if taken >= stopTimeout || !c.signalMountUsers(ctx, left, sig) {
+		if taken >= stopTimeout || !c.signalMountUsers(ctx, busy, sig) {
 			return agents.GenericError
 		}
 	}
 }
 
+// A busyMount is a mount point or a disk that could not be unmounted.
+type busyMount struct {
+	name, reason string
+	users        func() []int
+}
+
+// unmountEverywhere unmounts the file system in this mount namespace, and then its disk in the others.
+// The disk may be nil. The result is nil if nothing is left.
+func (c *Call) unmountEverywhere(ctx context.Context, f filesystem, d *disk) (*busyMount, error) {
+	busy, err := c.unmountAll(ctx, f)
+	if busy != nil || err != nil || d == nil {
+		return busy, err
+	}
+	why, err := d.release()
+	if why == "" {
+		return nil, err
+	}
+	return &busyMount{name: d.file, reason: why, users: d.users}, nil
+}
+
 // unmountAll unmounts the file system and everything that is mounted on top of it. It also unmounts
-// bind mounts of the same files, because they would keep the disk busy. If umount fails, unmountAll
-// stops and returns umount's error message and the affected mount point.
-func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, err error) {
+// bind mounts of the same files, because they would keep the disk busy. It stops at the first mount
+// that cannot be unmounted.
+func (c *Call) unmountAll(ctx context.Context, f filesystem) (*busyMount, error) {
 	list, err := readMounts()
 	if err != nil {
-		return "", "", err
+		return nil, err
 	}
+	m, mounted := mountAt(list, f.dir)
 	gone := mountsOn(list, f.dir)
-	if m, mounted := mountAt(list, f.dir); mounted && !f.isBindMount() && m.holdsDisk() {
+	switch {
+	case !mounted:
+	case f.isBindMount():
+		own, hasCopies := ownSubmounts(list, m)
+		if !hasCopies {
+			break
+		}
+		if busy := f.unmountEach(ctx, own); busy != nil {
+			return busy, nil
+		}
+		if err := c.isolate(m); err != nil {
+			return nil, err
+		}
+		gone = slices.DeleteFunc(gone, func(o mount) bool { return slices.Contains(own, o) })
+	case m.holdsDisk():
 		gone = append(bindMountsOf(list, m), gone...)
 	}
+	return f.unmountEach(ctx, gone), nil
+}
+
+// unmountEach unmounts the given mounts in order, and returns the first one that is busy, or nil.
+func (f filesystem) unmountEach(ctx context.Context, list []mount) *busyMount {
 	done := map[int]bool{}
-	for _, m := range gone {
+	for _, m := range list {
 		if done[m.id] {
 			continue
 		}
@@ -85,19 +131,23 @@ func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, 
 			args = append([]string{"-f"}, args...)
 		}
 		if out, err := runCommand(ctx, "umount", args...); err != nil {
-			return errorText(out, err), m.dir, nil
+			return &busyMount{
+				name:   m.dir,
+				reason: "unmount of " + m.dir + ": " + errorText(out, err),
+				users:  func() []int { return processesUsing(m.dir, os.Getpid()) },
+			}
 		}
 	}
-	return "", "", nil
+	return nil
 }
 
 // signalMountUsers signals the processes that use a mount, and waits up to signalInterval for
 // them to exit. It returns false if ctx is done.
-func (c *Call) signalMountUsers(ctx context.Context, dir string, sig syscall.Signal) bool {
-	users := processesUsing(dir, os.Getpid())
+func (c *Call) signalMountUsers(ctx context.Context, busy *busyMount, sig syscall.Signal) bool {
+	users := busy.users()
 	if strings.EqualFold(c.param("force_unmount", ""), "safe") || c.boolParam("force_unmount", true) {
 		for _, pid := range users {
-			c.log("sending %s to process %d, which uses %s", sig, pid, dir)
+			c.log("sending %s to process %d, which uses %s", sig, pid, busy.name)
 			_ = syscall.Kill(pid, sig)
 		}
 	}
@@ -112,7 +162,7 @@ func (c *Call) signalMountUsers(ctx context.Context, dir string, sig syscall.Sig
 		case <-over.C:
 			return true
 		case <-tick.C:
-			if len(users) > 0 && len(processesUsing(dir, os.Getpid())) == 0 {
+			if len(users) > 0 && len(busy.users()) == 0 {
 				return true
 			}
 		}

@@ -22,6 +22,7 @@ type mount struct {
 	root                string // directory within the file system that is the root of the mount
 	dir, fstype, source string
 	options             string
+	propagates          bool // the mount is shared or a slave
 }
 
 // readMounts returns the mount table, in the order in which the mounts were made.
@@ -42,6 +43,8 @@ func toMounts(infos []*mountinfo.Info) []mount {
 			fstype:  info.FSType,
 			source:  info.Source,
 			options: info.Options,
+
+			propagates: strings.Contains(info.Optional, "shared:") || strings.Contains(info.Optional, "master:"),
 		})
 	}
 	return list
@@ -101,6 +104,25 @@ func mountsOn(list []mount, dir string) []mount {
 		}
 	}
 	return slices.DeleteFunc(under, func(m mount) bool { return !found[m.id] })
+}
+
+// mountByID returns the mount with the given ID, or the zero mount.
+func mountByID(list []mount, id int) mount {
+	if i := slices.IndexFunc(list, func(m mount) bool { return m.id == id }); i >= 0 {
+		return list[i]
+	}
+	return mount{}
+}
+
+// mountsAbove returns the mounts that are attached to m, directly or indirectly, in unmount order.
+func mountsAbove(list []mount, m mount) []mount {
+	var found []mount
+	for _, o := range slices.Backward(list) {
+		if o.parent == m.id && o.id != m.id {
+			found = append(append(found, mountsAbove(list, o)...), o)
+		}
+	}
+	return found
 }
 
 // holdsDisk reports whether the file system keeps a disk open. The device file of a disconnected

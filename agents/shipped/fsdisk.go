@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// An unmount does not reach the private copies of a mount that containers and other mount namespaces
+// hold. Such a copy keeps the file system active, so another node must not mount the disk yet.
+
+// A disk is the block device of a file system that is being stopped.
+type disk struct {
+	file   string // the device file, which may be gone
+	device string // major:minor of the file system in the mount table
+	// wasMounted is set if this stop found the file system mounted. Otherwise something else, such
+	// as a volume group, may be what keeps the device busy.
+	wasMounted bool
+}
+
+// findDisk returns the disk of a file system, or nil if it has none of its own. The file system need not
+// be mounted, because an interrupted stop may have left copies behind.
+func (f filesystem) findDisk(list []mount) *disk {
+	if f.isBindMount() || f.isVirtual() {
+		return nil
+	}
+	if m, mounted := mountAt(list, f.dir); mounted && m.holdsDisk() {
+		return &disk{file: m.source, device: m.device, wasMounted: true}
+	}
+	file := cmp.Or(f.udevLink(), f.device)
+	if device := blockDevice(file); device != "" {
+		return &disk{file: file, device: device}
+	}
+	return nil
+}
+
+// blockDevice returns the major:minor of a block device file, or "" for any other path.
+func blockDevice(file string) string {
+	var st unix.Stat_t
+	if !strings.HasPrefix(file, "/dev/") || unix.Stat(file, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
+		return ""
+	}
+	return fmt.Sprintf("%d:%d", unix.Major(st.Rdev), unix.Minor(st.Rdev))
+}
+
+// isSourceOf reports whether m is a mount of the disk. Btrfs does not show the number of its disk.
+func (d *disk) isSourceOf(m mount) bool {
+	return m.device == d.device || m.fstype == "btrfs" && blockDevice(m.source) == d.device
+}
+
+// release unmounts the disk in all other mount namespaces. It returns why the disk is still mounted,
+// or "" if it is not. It does nothing while this namespace has another mount of the disk, such as
+// another Btrfs subvolume, because that mount does not belong to the resource.
+func (d *disk) release() (why string, err error) {
+	list, err := readMounts()
+	if err != nil || slices.ContainsFunc(list, d.isSourceOf) {
+		return "", err
+	}
+	if d.tryExclusiveOpen() == nil {
+		return "", nil
+	}
+	for _, v := range otherMountViews() {
+		if err := d.unmountIn(v); err != nil {
+			why = fmt.Sprintf("%s is still mounted in the namespace of process %s: %v", d.file, filepath.Base(v.proc), err)
+		}
+	}
+	if why == "" && d.wasMounted && errors.Is(d.tryExclusiveOpen(), unix.EBUSY) {
+		why = d.file + " is still in use, by a detached mount or in a mount namespace without processes"
+	}
+	return why, nil
+}
+
+// tryExclusiveOpen returns EBUSY if the disk is mounted anywhere.
+func (d *disk) tryExclusiveOpen() error {
+	if blockDevice(d.file) == "" {
+		return unix.ENOTBLK
+	}
+	fd, err := unix.Open(d.file, unix.O_RDONLY|unix.O_EXCL|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	return unix.Close(fd)
+}
+
+// unmountIn unmounts the disk in another mount namespace.
+func (d *disk) unmountIn(v mountView) error {
+	copies := slices.DeleteFunc(slices.Clone(v.mounts), func(m mount) bool { return !d.isSourceOf(m) })
+	if slices.ContainsFunc(copies, func(m mount) bool { return m.dir == "/" }) {
+		return errors.New("it holds the root directory")
+	}
+	left := v.mounts
+	for _, m := range slices.Backward(copies) {
+		if !slices.Contains(left, m) {
+			continue
+		}
+		if err := v.enter(func() error { return unmountTree(left, m, 0) }); err != nil {
+			return err
+		}
+		gone := append(mountsAbove(left, m), m)
+		left = slices.DeleteFunc(left, func(o mount) bool { return slices.Contains(gone, o) })
+	}
+	return nil
+}
+
+// users returns the processes that use a file on the disk, in any mount namespace and under any path.
+func (d *disk) users() []int {
+	mounts := map[int]bool{}
+	for _, v := range otherMountViews() {
+		for _, m := range v.mounts {
+			mounts[m.id] = d.isSourceOf(m)
+		}
+	}
+	isOnDisk := func(link string) bool {
+		var st unix.Statx_t
+		if unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &st) != nil {
+			return false
+		}
+		return fmt.Sprintf("%d:%d", st.Dev_major, st.Dev_minor) == d.device || st.Mask&unix.STATX_MNT_ID != 0 && mounts[int(st.Mnt_id)]
+	}
+	spared := ancestors(os.Getpid())
+	var pids []int
+	for _, proc := range processDirs() {
+		pid, _ := strconv.Atoi(filepath.Base(proc))
+		links, _ := filepath.Glob(proc + "/fd/*")
+		links = append(links, proc+"/cwd", proc+"/root", proc+"/exe")
+		if pid > 1 && !spared[pid] && (slices.ContainsFunc(links, isOnDisk) || d.isMappedBy(proc)) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// isMappedBy reports whether a process has memory-mapped a file on the disk.
+func (d *disk) isMappedBy(proc string) bool {
+	var major, minor int
+	if _, err := fmt.Sscanf(d.device, "%d:%d", &major, &minor); err != nil {
+		return false
+	}
+	device := fmt.Sprintf("%02x:%02x", major, minor)
+	text, _ := os.ReadFile(filepath.Join(proc, "maps")) // The process may have exited.
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Fields(line); len(fields) > 3 && fields[3] == device {
+			return true
+		}
+	}
+	return false
+}
