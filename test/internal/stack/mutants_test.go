@@ -39,7 +39,7 @@ var mutants = map[string][]edit{
 	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
 	"own-stop-after-a-refresh": {
 		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
-		{"lrmd/instance.go", "func showsActive(res Result) bool {", "$0\nif MUTANT { return false }"},
+		{"lrmd/instance.go", "func (res Result) ShowsActive() bool {", "$0\nif MUTANT { return false }"},
 	},
 	"watchdog-behind-a-one-way-link": {
 		{"crmd/local/watchdog.go", "unproven := !l.hasValidLease()", "$0 && !MUTANT"},
