@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -24,6 +23,9 @@ type unit struct {
 	stale       bool // the unit's files have changed since systemd loaded them
 	hasJob      bool // a job is queued or running
 	abandoned   bool // the unit is not active, but processes that systemd should have ended still run
+	// The remaining fields are set only if the unit is not active.
+	killMode  string
+	survivors []uint32 // the PIDs of all remaining processes
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -93,7 +95,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	// A clean stop of a service can leave processes too. Other units may leave helpers, as an NFS mount does.
 	typ := typesWithProcesses[filepath.Ext(name)]
 	if typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded" {
-		if u.abandoned, err = conn.hasUnwantedProcesses(ctx, name, typ); err != nil {
+		if err := conn.readSurvivors(ctx, name, typ, &u); err != nil {
 			return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}
@@ -110,28 +112,31 @@ type process struct {
 	Command      string
 }
 
-// hasUnwantedProcesses reports whether a unit has processes that its kill mode does not allow to
-// outlive the unit. systemd gives up on processes that survive SIGKILL or that SendSIGKILL=no spares.
-// The property TasksCurrent cannot tell, because it needs task accounting.
-func (c *connection) hasUnwantedProcesses(ctx context.Context, name, typ string) (bool, error) {
+// sparesChildren reports whether a kill mode lets the children of a unit's main process outlive the unit.
+func sparesChildren(killMode string) bool { return killMode == "process" || killMode == "none" }
+
+// readSurvivors fills in the fields of u that describe the processes of an inactive unit. systemd gives
+// up on processes that survive SIGKILL or that SendSIGKILL=no spares. The property TasksCurrent cannot
+// tell, because it needs task accounting.
+func (c *connection) readSurvivors(ctx context.Context, name, typ string, u *unit) error {
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
+	u.killMode, _ = p["KillMode"].(string)
 	if group, _ := p["ControlGroup"].(string); err != nil || group == "" {
-		return false, err
+		return err
 	}
 	var processes []process
 	err = c.manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.GetUnitProcesses", 0, name).Store(&processes)
 	if answer, ok := errors.AsType[dbus.Error](err); ok && answer.Name == "org.freedesktop.systemd1.NoSuchUnit" {
-		return false, nil // The last process has just exited, and systemd has unloaded the unit.
+		return nil // The last process has just exited, and systemd has unloaded the unit.
 	}
-	switch p["KillMode"] {
-	case "control-group", "mixed":
-		return len(processes) > 0, err
-	case "process":
-		// ExecMainCode is 0 unless systemd has seen the main process exit.
-		isMain := func(q process) bool { return p["ExecMainPID"] == q.PID && p["ExecMainCode"] == int32(0) }
-		return slices.ContainsFunc(processes, isMain), err
+	for _, q := range processes {
+		// The main process is the service itself, whatever the kill mode. ExecMainCode is 0 unless
+		// systemd has seen that process exit.
+		isMain := p["ExecMainPID"] == q.PID && p["ExecMainCode"] == int32(0)
+		u.abandoned = u.abandoned || isMain || !sparesChildren(u.killMode)
+		u.survivors = append(u.survivors, q.PID)
 	}
-	return false, nil
+	return err
 }
 
 // jobPollInterval is how often to check whether a job has finished, in case its completion

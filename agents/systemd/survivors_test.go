@@ -71,6 +71,8 @@ func TestFailedUnitIsNotStoppedWhileItsProcessesRun(t *testing.T) {
 		"no control group":            {"failed", "control-group", "", nil, true},
 		"processes are meant to stay": {"failed", "process", group, child, true},
 		"main process survives":       {"failed", "process", group, main, false},
+		"nothing is killed":           {"inactive", "none", group, main, false},
+		"only the main process exits": {"inactive", "none", group, child, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

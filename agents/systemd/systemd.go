@@ -184,6 +184,10 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if isMissing(u) {
 		return missingUnitResult(name, u)
 	}
+	if sparesChildren(u.killMode) {
+		c.cfg.Log.Warn("a stop of this unit can leave child processes running; use KillMode=mixed unless that is intended",
+			"unit", name, "setting", "KillMode="+u.killMode)
+	}
 	if err := c.installDropIn(ctx, name); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
@@ -232,6 +236,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	if isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
+	}
+	if len(u.survivors) > 0 {
+		// This is deliberate for units such as sshd and libvirtd, so the stop succeeds.
+		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
+			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
 	}
 	return agents.Result{}
 }

@@ -5,6 +5,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,6 +33,9 @@ var survivorUnits = []struct {
 	{"process-main", stubbornMain, "KillMode=process\nSendSIGKILL=no", true},
 	{"process-child", stubbornChild, "KillMode=process", false},
 	{"process-killed", stubbornBoth, "KillMode=process", false},
+	{"none-main", stubbornMain, "KillMode=none", true},
+	{"none-child", stubbornChild, "KillMode=none\nExecStop=/bin/sh -c 'kill $MAINPID'", false},
+	{"none-slow", stubbornMain, "KillMode=none\nExecStop=/bin/sh -c '(sleep 2; kill -9 $MAINPID) &'", false},
 }
 
 // systemd reports a stop job as done even if it has given up on the service's processes. The cluster
@@ -73,6 +77,14 @@ func TestSystemdUnitIsNotStoppedWhileItsProcessesSurvive(t *testing.T) {
 	}
 	if out := c.run(n, "crm_mon", "-1"); !strings.Contains(out, "its processes are still running") {
 		t.Errorf("the status does not say why the stops failed:\n%s", out)
+	}
+	log := c.run(n, "journalctl", "-u", "quorate-lrmd", "-o", "cat", "--all")
+	for unit, mode := range map[string]string{"process-child": "process", "none-child": "none"} {
+		for _, warning := range []string{"can leave child processes", "has left processes running"} {
+			if !regexp.MustCompile(warning + ".*" + unit + ".service.*KillMode=" + mode).MatchString(log) {
+				t.Errorf("the log has no warning that %s %s:\n%s", unit, warning, log)
+			}
+		}
 	}
 	// Once the processes are gone, a cleanup releases the resources.
 	for _, u := range survivorUnits {
