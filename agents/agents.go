@@ -63,6 +63,20 @@ type Request struct {
 	// Started is called for each process that is launched for this request. It is called
 	// right after the launch, before the agent class waits for the process.
 	Started func(Process)
+	// Subreaper, if not nil, makes the agent run below a subreaper. Classes whose agents
+	// cannot start a process of the resource ignore it.
+	Subreaper *Subreaper
+}
+
+// A Subreaper describes a helper process that runs an agent and adopts the agent's orphans. Unless
+// the agent succeeds, the helper lingers until all of the agent's descendants have exited.
+type Subreaper struct {
+	// Mark is a KEY=value entry in the helper's environment, by which a later program finds it.
+	Mark string
+	// Resource and Action are the helper's arguments.
+	Resource, Action string
+	// Lingers is called with the helper's process if that process outlives the run.
+	Lingers func(Process)
 }
 
 // Probe reports whether the request is a probe, that is, a non-recurring monitor.

@@ -48,6 +48,9 @@ type Command struct {
 	Keep int
 	// The Started callback receives the new process before Run waits for the process.
 	Started func(agents.Process)
+	// Subreaper, if not nil, makes the program run below a subreaper. The subreaper measures the
+	// timeout with the runtime clock.
+	Subreaper *agents.Subreaper
 }
 
 // An Outcome describes how a program ended. At most one of Err, Signal, TimedOut and
@@ -84,6 +87,18 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	if ck == nil {
 		ck = clock.Runtime()
 	}
+	if c.Subreaper != nil && canServe.Load() && ctx.Err() == nil {
+		if out, ok := runBelowSubreaper(ctx, ck, c); ok {
+			return out
+		}
+		// A shortage that prevents a second process must not fail a stop, so run without the subreaper.
+	}
+	return runChild(ctx, ck, c, killTree)
+}
+
+// runChild runs the program as a child of this process. It ends the program by calling kill, which
+// returns the process groups that it has killed.
+func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader int) []int) Outcome {
 	out := Outcome{Started: ck.Wall()}
 	if err := ctx.Err(); err != nil {
 		out.Cancelled, out.Ended = true, out.Started
@@ -106,7 +121,7 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 		c.Started(agents.Process{PID: p.Pid, Start: StartTime(p.Pid)})
 	}
 	s.startIO(c.Stdin)
-	w := &waiter{p: p, exited: make(chan struct{})}
+	w := &waiter{p: p, killGroups: kill, exited: make(chan struct{})}
 	go w.wait()
 	w.supervise(ctx, ck, c.Timeout, &out)
 	out.Stdout, out.Stderr = s.finish()
@@ -120,12 +135,13 @@ const cldKilled, cldDumped = 2, 3
 // A waiter waits for one process. Killing and reaping are mutually exclusive, so that a
 // kill never hits an unrelated process that has reused the PID.
 type waiter struct {
-	p      *os.Process
-	exited chan struct{}
-	mu     sync.Mutex
-	reaped bool             // guarded by mu
-	killed []int            // the process groups that were killed; guarded by mu
-	state  *os.ProcessState // guarded by mu until the exited channel is closed
+	p          *os.Process
+	killGroups func(leader int) []int
+	exited     chan struct{}
+	mu         sync.Mutex
+	reaped     bool             // guarded by mu
+	killed     []int            // the process groups that were killed; guarded by mu
+	state      *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
 // wait waits for the process to exit and reaps it. If a signal killed the process, wait first
@@ -154,7 +170,7 @@ func (w *waiter) kill() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.reaped {
-		w.killed = append(w.killed, killTree(w.p.Pid)...)
+		w.killed = append(w.killed, w.killGroups(w.p.Pid)...)
 	}
 }
 

@@ -20,10 +20,13 @@ func killTree(leader int) []int {
 }
 
 // killSession kills every process group of a session, and reports whether there was any.
-func killSession(leader int) bool {
+func killSession(leader int) bool { return len(killGroupsOfSession(leader)) > 0 }
+
+// killGroupsOfSession kills every process group of a session, and returns those groups.
+func killGroupsOfSession(leader int) []int {
 	processes := readProcesses()
 	maps.DeleteFunc(processes, func(_ int, p stat) bool { return p.sess != leader })
-	return len(killGroups(groupsOf(leader, processes))) > 0
+	return killGroups(groupsOf(leader, processes))
 }
 
 // killGroups kills process groups and returns those that existed.

@@ -98,7 +98,7 @@ type script struct {
 func (s *script) call(ctx context.Context, action string) agents.Result {
 	o := s.cfg.Exec.Run(ctx, exec.Command{
 		Path: s.path, Args: append(positionalArgs(s.req.Params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
-		Timeout: s.remaining, Started: s.req.Started,
+		Timeout: s.remaining, Started: s.req.Started, Subreaper: s.req.Subreaper,
 	})
 	if s.remaining > 0 {
 		s.remaining = max(s.remaining-o.Ended.Sub(o.Started), time.Millisecond)

@@ -75,7 +75,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
 		Path: path, Args: []string{action}, Dir: "/", Env: append(slices.Clone(c.cfg.Env), req.Env...),
-		Timeout: req.Timeout, Started: req.Started,
+		Timeout: req.Timeout, Started: req.Started, Subreaper: req.Subreaper,
 	})
 	return o.Result("Resource agent", path, req.Timeout, code)
 }

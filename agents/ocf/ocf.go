@@ -121,7 +121,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
 		Path: path, Args: []string{c.agentAction(ctx, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
-		Timeout: req.Timeout, Started: req.Started,
+		Timeout: req.Timeout, Started: req.Started, Subreaper: req.Subreaper,
 	})
 	o.Stdout, o.Stderr = secrets.Blank(o.Stdout), secrets.Blank(o.Stderr)
 	r := o.Result("Resource agent", path, req.Timeout, func(code int) agents.ExitCode {

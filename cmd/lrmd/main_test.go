@@ -29,7 +29,7 @@ import (
 const asDaemon = "QUORATE_TEST_LRMD"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asDaemon) != "" {
+	if os.Getenv(asDaemon) != "" || os.Args[0] == "quorate-reaper" {
 		main()
 	}
 	os.Exit(m.Run())

@@ -12,12 +12,14 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/quick"
 )
 
 func main() {
+	exec.ServeSubreaper()
 	if daemon, ok := daemons()[filepath.Base(os.Args[0])]; ok {
 		daemon()
 	}

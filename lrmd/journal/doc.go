@@ -13,7 +13,8 @@
 //
 // A journal with a missing record has a gap and must not be trusted. If a write fails, the
 // file is therefore emptied. Until it can be rewritten completely, it holds no results, only
-// the running agents and the resources that may be active.
+// the running agents and the resources that may be active. If not even that fits, the
+// agents that change resources or fence nodes are still found in the process table.
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.

@@ -15,14 +15,17 @@ const fencingMark = "QUORATE_FENCING=1"
 
 // FenceEnv returns the environment entries for a fence agent that runs for the
 // controller. They allow the agent to be found and killed when this executor ends.
-func (e *Executor) FenceEnv() []string { return []string{e.envMark(e.boot), fencingMark} }
+func (e *Executor) FenceEnv() []string { return []string{e.envMark(e.boot), e.nodeMark, fencingMark} }
 
 // EndFencing kills the fence agents that are running for the controller. The controller
 // then retries the fencing with the next executor. If an agent were left running, it could
-// power off a node that has already rejoined.
+// power off a node that has already rejoined. The agents of an earlier executor are killed
+// too, even if the journal has been lost.
 func (e *Executor) EndFencing() {
-	for _, p := range exec.FindMarked(e.envMark(e.boot), isFencing) {
-		exec.KillLeftOver(p)
+	for _, p := range exec.FindMarked(e.nodeMark, isFencing) {
+		if exec.IsOwn(p) {
+			exec.KillLeftOver(p)
+		}
 	}
 }
 

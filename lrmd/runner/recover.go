@@ -5,11 +5,13 @@ package runner
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
@@ -30,6 +32,15 @@ func kernelBoot() string {
 // envMark returns the environment entry that tags an executor's child processes.
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
+
+// markOfNode returns an environment entry that is the same for all executors that use the journal
+// directory. It finds their processes even if a full file system has left the journal empty. The
+// device and inode tell this node from a container in which the directory has the same path.
+func markOfNode(dir string) string {
+	var st syscall.Stat_t
+	_ = syscall.Stat(dir, &st) // The journal has just been opened in this directory.
+	return fmt.Sprintf("QUORATE_JOURNAL=%d:%d:%s", st.Dev, st.Ino, dir)
+}
 
 // killLeftOvers kills the agents that a crashed executor left running, including agents
 // that had been started but not yet recorded in the journal. It does not kill services

@@ -50,15 +50,17 @@ type Config struct {
 
 // An Executor implements [lrmd.Executor].
 type Executor struct {
-	cfg     Config
-	boot    string
-	kernel  string
-	metrics *metrics
-	events  chan func()
-	quit    chan struct{} // closed by Close
-	done    chan struct{} // closed when the event loop has returned
-	once    sync.Once
-	runs    sync.WaitGroup
+	cfg       Config
+	boot      string
+	kernel    string
+	nodeMark  string // see markOfNode
+	lingering lingering
+	metrics   *metrics
+	events    chan func()
+	quit      chan struct{} // closed by Close
+	done      chan struct{} // closed when the event loop has returned
+	once      sync.Once
+	runs      sync.WaitGroup
 
 	// The remaining fields belong to the event loop.
 	core    *queue.Core
@@ -94,10 +96,12 @@ func New(cfg Config) (*Executor, error) {
 		cancels: map[queue.Run]context.CancelFunc{}, watches: map[*watch]struct{}{},
 	}
 	kernel := kernelBoot()
-	e.kernel = kernel
+	e.kernel, e.nodeMark = kernel, markOfNode(cfg.Dir)
+	e.adoptSubreapers()
 	if old.Kernel == kernel {
 		e.killLeftOvers(old)
 	}
+	e.EndFencing()
 	out := e.core.Restore(cfg.Clock.Now(), cfg.Clock.Wall(), old.Trusted(kernel))
 	e.rewrite()
 	e.apply(out)
@@ -288,7 +292,7 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else {
-		res = c.Run(ctx, e.buildRequest(s))
+		res = e.runConclusively(ctx, c, e.buildRequest(s))
 	}
 	took := e.cfg.Clock.Now() - began
 	if res.Started.IsZero() {
@@ -305,7 +309,7 @@ func (e *Executor) buildRequest(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.envMark(e.boot)},
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s.Op),
 		Started: func(p agents.Process) {
 			e.post(func() {
 				changes := changedBy(s.Op)

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/lrmd"
@@ -24,7 +25,10 @@ import (
 )
 
 // Main runs the daemon and exits the process.
-func Main() { daemon.Main("lrmd", setup) }
+func Main() {
+	exec.ServeSubreaper()
+	daemon.Main("lrmd", setup)
+}
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	grace := fs.Duration("grace", 10*time.Second, "how long to wait for running operations at shutdown")

@@ -6,12 +6,14 @@ package remoted
 import (
 	"os"
 
+	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/lrmd/remoted"
 )
 
 // Main runs the daemon and exits the process.
 func Main() {
+	exec.ServeSubreaper()
 	if os.Getpid() == 1 {
 		os.Exit(remoted.AsFirstProcess())
 	}

@@ -1,0 +1,249 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+// A subreaper can outlive an upgrade, so its name, its arguments and killSignal must not change.
+const (
+	subreaperName = "quorate-reaper"
+	// cancelSignal makes a subreaper cancel its run.
+	cancelSignal = syscall.SIGTERM
+	// killSignal makes a subreaper kill all of its descendants.
+	killSignal = syscall.SIGUSR1
+)
+
+// cancelTimeout is how long a subreaper may take to report a canceled run.
+const cancelTimeout = 2 * UnkillableAfter
+
+var errSubreaperLost = errors.New("the process that supervised the program has died or hangs")
+
+// A report is a message from a subreaper. The first report is empty and asks for the [Command]. The
+// second one names the program's process, if it could be started. The last one has the outcome.
+type report struct {
+	Program agents.Process
+	Ended   bool
+	Outcome Outcome // without Err, which Errno or Error replaces
+	Errno   syscall.Errno
+	Error   string
+	Lingers bool
+}
+
+// A subreaper is the caller's handle for a subreaper process.
+type subreaper struct {
+	process agents.Process
+	conn    *os.File
+	reports chan report // closed when the connection ends
+	// mayHaveRun is set once the command is being sent. It may be read after reports is closed.
+	mayHaveRun bool
+	canceled   bool // the caller has sent cancelSignal
+}
+
+// runBelowSubreaper runs a program below a new subreaper. It returns false if the subreaper could
+// not be started, in which case the program has not run.
+func runBelowSubreaper(ctx context.Context, ck clock.Clock, c Command) (Outcome, bool) {
+	started := ck.Wall()
+	s, err := startSubreaper(c.Subreaper)
+	if err != nil {
+		return Outcome{}, false
+	}
+	go s.converse(c)
+	last, program := s.await(ctx, ck, c)
+	_ = s.conn.Close()
+	for range s.reports { // waits for converse to return
+	}
+	if !s.mayHaveRun {
+		sendSignal(s.process, syscall.SIGKILL)
+		return Outcome{}, false
+	}
+	out := last.Outcome
+	switch {
+	case !last.Ended:
+		out, last.Lingers = killUnsupervised(program), true
+	case last.Errno != 0:
+		out.Err = &os.PathError{Op: "fork/exec", Path: c.Path, Err: last.Errno}
+	case last.Error != "":
+		out.Err = errors.New(last.Error)
+	case out.Cancelled && ctx.Err() == nil && s.canceled:
+		out.Cancelled, out.TimedOut = false, true
+	case out.Cancelled && ctx.Err() == nil: // Someone else has sent the signal.
+		out.Cancelled, out.Signal = false, cancelSignal
+	}
+	if last.Lingers {
+		c.Subreaper.Lingers(s.process)
+	}
+	out.Started, out.Ended = started, ck.Wall()
+	return out, true
+}
+
+func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
+	preventInheritance()
+	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer null.Close()
+	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return nil, fmt.Errorf("socketpair: %w", err)
+	}
+	ours, theirs := os.NewFile(uintptr(fds[0]), "subreaper"), os.NewFile(uintptr(fds[1]), "caller")
+	defer theirs.Close()
+	// This path names the running executable even after an upgrade has replaced its file.
+	p, err := os.StartProcess("/proc/self/exe", []string{subreaperName, cfg.Resource, cfg.Action}, &os.ProcAttr{
+		Dir: "/", Env: []string{cfg.Mark, "GOMAXPROCS=1"}, Files: []*os.File{null, null, null, theirs},
+		Sys: &syscall.SysProcAttr{Setsid: true},
+	})
+	if err != nil {
+		_ = ours.Close()
+		return nil, err
+	}
+	s := &subreaper{process: agents.Process{PID: p.Pid, Start: StartTime(p.Pid)}, conn: ours, reports: make(chan report)}
+	go func() {
+		awaitExit(p.Pid)
+		_, _ = p.Wait()
+	}()
+	if s.process.Start == 0 {
+		_ = ours.Close() // This makes the subreaper exit.
+		return nil, errSubreaperLost
+	}
+	return s, nil
+}
+
+// converse sends the command when the subreaper is ready, and then forwards its reports.
+func (s *subreaper) converse(c Command) {
+	defer close(s.reports)
+	in := gob.NewDecoder(s.conn)
+	if in.Decode(&report{}) != nil {
+		return
+	}
+	c.Subreaper = nil
+	if c.Env == nil {
+		c.Env = os.Environ()
+	}
+	s.mayHaveRun = true
+	err := gob.NewEncoder(s.conn).Encode(c)
+	for err == nil {
+		var r report
+		if err = in.Decode(&r); err == nil {
+			s.reports <- r
+		}
+	}
+}
+
+// await returns the last report and the program's process. The report is empty if the subreaper
+// has died or hangs. The deadline has two stages, so that a pause of the machine cannot exhaust it.
+func (s *subreaper) await(ctx context.Context, ck clock.Clock, c Command) (last report, program agents.Process) {
+	timer := ck.NewTimer(c.Timeout + UnkillableAfter)
+	defer timer.Stop()
+	if c.Timeout <= 0 {
+		timer.Stop()
+	}
+	for cancel := ctx.Done(); ; {
+		select {
+		case r, ok := <-s.reports:
+			if !ok || r.Ended {
+				return r, program
+			}
+			program = r.Program
+			if c.Timeout > 0 && !s.canceled {
+				timer.Reset(c.Timeout + UnkillableAfter)
+			}
+			if c.Started != nil {
+				c.Started(program)
+			}
+			continue
+		case <-cancel:
+		case <-timer.C():
+			if s.canceled {
+				return report{}, program
+			}
+		}
+		cancel, s.canceled = nil, true
+		sendSignal(s.process, cancelSignal)
+		timer.Reset(cancelTimeout)
+	}
+}
+
+// killUnsupervised kills a program whose subreaper has failed, and returns the outcome of the run.
+func killUnsupervised(program agents.Process) Outcome {
+	out := Outcome{Err: errSubreaperLost}
+	if now := StartTime(program.PID); program.PID <= 1 || now != 0 && now != program.Start {
+		return out
+	}
+	w := &waiter{killed: killTree(program.PID)}
+	for left := killWait; left > 0 && w.groupSurvives(); left -= groupPollMillis * time.Millisecond {
+		_, _ = unix.Poll(nil, groupPollMillis)
+	}
+	out.Survivors = w.survivors()
+	out.Stuck = len(out.Survivors) > 0
+	return out
+}
+
+// sendSignal sends a signal to a process, unless the process has exited.
+func sendSignal(p agents.Process, sig syscall.Signal) {
+	// FindProcess opens a pidfd, so the PID cannot be reused between the check and the signal.
+	handle, err := os.FindProcess(p.PID)
+	if err != nil {
+		return
+	}
+	if IsAlive(p) {
+		_ = handle.Signal(sig)
+	}
+	_ = handle.Release()
+}
+
+// IsAlive reports whether a process is still running. It errs toward true if /proc cannot be read,
+// for example for lack of file descriptors.
+func IsAlive(p agents.Process) bool {
+	b, err := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/stat")
+	if err != nil {
+		return p.PID > 1 && !Absent(err) && !errors.Is(err, syscall.ESRCH)
+	}
+	st, ok := parseStat(b)
+	return ok && st.alive() && st.start == p.Start
+}
+
+// KillDescendants makes a lingering subreaper kill all of its descendants. The subreaper exits
+// when they are gone.
+func KillDescendants(subreaper agents.Process) { sendSignal(subreaper, killSignal) }
+
+// FindSubreapers calls found for each subreaper that has the marker and belongs to this user.
+func FindSubreapers(mark string, found func(p agents.Process, resource, action string)) {
+	var accepted [][]string
+	processes := FindMarked(mark, func(args, _ []string) bool {
+		ok := len(args) == 3 && args[0] == subreaperName
+		if ok {
+			accepted = append(accepted, args)
+		}
+		return ok
+	})
+	for i, p := range processes {
+		if IsOwn(p) {
+			found(p, accepted[i][1], accepted[i][2])
+		}
+	}
+}
+
+// IsOwn reports whether a process has the same real user as this one. Any user can give a process
+// the arguments and the environment of an agent.
+func IsOwn(p agents.Process) bool {
+	b, _ := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/status")
+	return strings.Contains(string(b), "\nUid:\t"+strconv.Itoa(os.Getuid())+"\t")
+}

@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"context"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/agents"
+)
+
+func TestMain(m *testing.M) {
+	ServeSubreaper()
+	os.Exit(m.Run())
+}
+
+func belowSubreaper(c Command) Command {
+	c.Subreaper = &agents.Subreaper{Mark: "TEST=1", Resource: "a", Action: "start", Lingers: func(agents.Process) {}}
+	return c
+}
+
+func script(text string) Command {
+	return Command{Path: "/bin/sh", Args: []string{"-c", text}, Env: []string{"PATH=" + os.Getenv("PATH"), "BYTES=\xff"}, Timeout: time.Minute}
+}
+
+func TestSubreaperDoesNotChangeTheResult(t *testing.T) {
+	slow := script("sleep 1000")
+	slow.Timeout = 50 * time.Millisecond
+	for name, c := range map[string]Command{
+		"output":      script(`echo "$BYTES"; echo error >&2; exit 7`),
+		"signal":      script("kill -USR1 $$"),
+		"inheritance": script("env; umask; ulimit -n; ls /proc/$$/fd; grep '^SigIgn' /proc/$$/status"),
+		"missing":     {Path: "/nonexistent"},
+		"timeout":     slow,
+		// The loop would not end if the orphan stayed a zombie.
+		"orphan": script(`pid=$(sleep 0.1 >/dev/null & echo $!); [ -z "$WAIT" ] || while kill -0 $pid 2>/dev/null; do sleep 0.01; done`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := func(c Command) agents.Result {
+				r := Runner{}.Run(t.Context(), c).Result("Agent", c.Path, c.Timeout, func(code int) agents.ExitCode { return agents.ExitCode(code) })
+				r.Started, r.Ended = time.Time{}, time.Time{}
+				return r
+			}
+			want := result(c)
+			if name == "orphan" { // The first process of a container may not reap orphans.
+				c.Env = append(c.Env, "WAIT=1")
+			}
+			if diff := cmp.Diff(want, result(belowSubreaper(c)), cmp.Transformer("text", func(b []byte) string { return string(b) })); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}
+
+func TestRunBelowSubreaperCanBeCanceled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c := belowSubreaper(script("sleep 1000"))
+	c.Started = func(agents.Process) { cancel() }
+	c.Subreaper.Lingers = func(agents.Process) { t.Error("the subreaper lingers without descendants") }
+	if out := (Runner{}).Run(ctx, c); !out.Cancelled {
+		t.Errorf("the run was not canceled: %+v", out)
+	}
+}
+
+func TestProgramIsKilledIfItsSubreaperDies(t *testing.T) {
+	var program agents.Process
+	c := belowSubreaper(script("sleep 1000"))
+	c.Started = func(p agents.Process) {
+		program = p
+		b, _ := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/stat")
+		if st, ok := parseStat(b); ok && st.ppid != os.Getpid() && st.ppid > 1 {
+			_ = syscall.Kill(st.ppid, syscall.SIGKILL)
+		}
+	}
+	out := Runner{}.Run(t.Context(), c)
+	if out.Err == nil || !strings.Contains(out.Err.Error(), "has died") || IsAlive(program) {
+		t.Errorf("the program is alive: %t; outcome: %+v", IsAlive(program), out)
+	}
+}
+
+func BenchmarkSubreaper(b *testing.B) {
+	for name, c := range map[string]Command{"without": script(":"), "with": belowSubreaper(script(":"))} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				Runner{}.Run(b.Context(), c)
+			}
+		})
+	}
+}

@@ -1,0 +1,161 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// detachingAgent starts a process as "su - postgres -c 'pg_ctl start'" does: it has its own session,
+// an empty environment and no parent. It does so in the action that the parameter "in" names. Other
+// actions only log whether that process is alive, and never find a running service.
+const detachingAgent = `#!/bin/sh
+if [ "$1" = "$OCF_RESKEY_in" ]; then
+	pid=$(env -i setsid sh -c 'sleep 1000 >/dev/null & echo $!; exec >/dev/null; wait' 2>/dev/null &)
+	echo "$pid" >"$OCF_RESKEY_dir/pid"
+	echo "$$ $pid" >"$OCF_RESKEY_fifo"
+	eval "$OCF_RESKEY_then"
+fi
+state=gone
+kill -0 "$(cat "$OCF_RESKEY_dir/pid")" && state=alive
+echo "$1 $state" >>"$OCF_RESKEY_dir/log"
+[ "$1" != monitor ] || exit 7
+`
+
+// A detachingNode is a node with one resource, whose agent is detachingAgent.
+type detachingNode struct {
+	*node
+	watch           lrmd.Watch
+	agent, detached int // pidfds
+}
+
+// detach runs an action that leaves a detached process and then runs a shell command.
+func detach(t *testing.T, action, then string, timeout time.Duration) (n *detachingNode, call int) {
+	t.Helper()
+	n = &detachingNode{node: newNode(t)}
+	if err := os.WriteFile(filepath.Join(n.root, "usr/lib/ocf/resource.d/test/T"), []byte(detachingAgent), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	n.watch = n.startWatch()
+	path, line := n.fifo()
+	call = n.execute(lrmd.Op{
+		Resource: "db", Action: action, Timeout: timeout,
+		Params: map[string]string{"dir": n.root, "fifo": path, "in": action, "then": then},
+	})
+	var agent, detached int
+	_, err := fmt.Sscan(line(), &agent, &detached)
+	if err == nil {
+		n.detached, err = unix.PidfdOpen(detached, 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.agent, _ = unix.PidfdOpen(agent, 0) // The agent may have exited.
+	t.Cleanup(func() {
+		_ = unix.PidfdSendSignal(n.detached, unix.SIGKILL, nil, 0)
+		_, _ = unix.Close(n.detached), unix.Close(n.agent)
+	})
+	return n, call
+}
+
+func (n *detachingNode) result(call int) lrmd.Result {
+	n.t.Helper()
+	for {
+		r, err := n.watch.Next(n.ctx)
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		if r.CallID == call {
+			return r
+		}
+	}
+}
+
+// expect runs an action, and checks its exit code and what the agent has logged.
+func (n *detachingNode) expect(action string, code int, log ...string) {
+	n.t.Helper()
+	path := filepath.Join(n.root, "log")
+	_ = os.Remove(path)
+	r := n.result(n.execute(lrmd.Op{Resource: "db", Action: action, Timeout: time.Minute, Params: map[string]string{"dir": n.root}}))
+	got, _ := os.ReadFile(path)
+	if want := strings.Join(log, "\n") + "\n"; int(r.ExitCode) != code || string(got) != want {
+		n.t.Errorf("%s: exit code %d (%s) and log %q, want %d and %q", action, r.ExitCode, r.ExitReason, got, code, want)
+	}
+}
+
+// expectRecovery checks that only a stop kills the detached process, that the agent gets a chance to
+// end it first, and that the agent looks again afterward.
+func (n *detachingNode) expectRecovery() {
+	n.t.Helper()
+	n.expect("monitor", 1, "monitor alive")
+	n.expect("stop", 0, "stop alive", "stop gone")
+	n.expect("monitor", 7, "monitor gone")
+}
+
+func TestStopEndsDetachedProcessOfFailedStart(t *testing.T) {
+	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1", "signal": "kill -9 $$"} {
+		t.Run(name, func(t *testing.T) {
+			n, call := detach(t, "start", then, 2*time.Second)
+			n.result(call)
+			n.expectRecovery()
+		})
+	}
+}
+
+func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
+	for name, emptied := range map[string]bool{"intact journal": false, "no room for the journal": true} {
+		t.Run(name, func(t *testing.T) {
+			n, _ := detach(t, "start", "sleep 1000", time.Hour)
+			_ = n.cmd.Process.Signal(syscall.SIGKILL)
+			_ = n.cmd.Wait()
+			if !died(n.agent, 20_000) {
+				_ = unix.PidfdSendSignal(n.agent, unix.SIGKILL, nil, 0)
+				t.Error("the agent outlives the executor")
+			}
+			if emptied {
+				if err := os.Truncate(filepath.Join(n.root, "run/quorate/lrmd/journal"), 0); err != nil {
+					t.Fatal(err)
+				}
+			}
+			n.start()
+			n.watch = n.startWatch()
+			n.expectRecovery()
+		})
+	}
+}
+
+func TestDemotionFailsWhileFailedPromotionCanComplete(t *testing.T) {
+	n, call := detach(t, "promote", "exit 1", time.Minute)
+	n.result(call)
+	n.expect("demote", 1, "demote alive")
+	n.expectRecovery()
+}
+
+func TestProcessesOfSuccessfulStartsAndOfMonitorsAreSpared(t *testing.T) {
+	for action, then := range map[string]string{"start": "exit 0", "monitor": "sleep 1000"} {
+		t.Run(action, func(t *testing.T) {
+			n, call := detach(t, action, then, 2*time.Second)
+			n.result(call)
+			path, _ := n.fifo()
+			n.result(n.execute(lrmd.Op{
+				Resource: "db", Action: "reload", Timeout: time.Minute,
+				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 1"},
+			}))
+			n.expect("stop", 0, "stop alive", "stop gone") // The log is about the reload's process.
+			if died(n.detached, 0) {
+				t.Error("the process of an earlier operation was killed")
+			}
+		})
+	}
+}

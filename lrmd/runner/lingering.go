@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package runner
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/classes"
+)
+
+const (
+	// remnantPoll is how often an operation checks whether the remnants of its resource are gone.
+	remnantPoll = 20 * time.Millisecond
+	// exitGrace is how long a probe or a demotion waits for remnants that may be about to exit.
+	exitGrace = time.Second
+	// repeatTimeout is the least time that a repeated run gets, unless the operation's timeout is
+	// shorter. A slow first run must not make a stop fail.
+	repeatTimeout = 20 * time.Second
+)
+
+// A remnant stands for the processes that a failed or interrupted operation has left. They may
+// still complete that operation.
+type remnant struct {
+	resource, action string
+	subreaper        agents.Process // lives as long as any of the processes
+}
+
+func (r remnant) isGone() bool { return !exec.IsAlive(r.subreaper) }
+
+// A lingering lists the remnants on this node. It is safe for concurrent use.
+type lingering struct {
+	mu       sync.Mutex
+	remnants []remnant // guarded by mu
+}
+
+func (l *lingering) add(p agents.Process, resource, action string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.remnants = append(slices.DeleteFunc(l.remnants, remnant.isGone), remnant{resource: resource, action: action, subreaper: p})
+}
+
+// of returns the living remnants of a resource.
+func (l *lingering) of(resource string) []remnant {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(l.remnants), func(r remnant) bool { return r.resource != resource || r.isGone() })
+}
+
+// adoptSubreapers finds the subreapers of earlier executors. It does not depend on the journal.
+func (e *Executor) adoptSubreapers() { exec.FindSubreapers(e.nodeMark, e.lingering.add) }
+
+// subreaperFor returns the subreaper for an operation, or nil if the operation changes nothing.
+func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
+	if len(changedBy(op)) == 0 {
+		return nil
+	}
+	return &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
+		e.cfg.Log.Warn("a failed operation has left processes; they will be killed if the resource's stop does not end them",
+			"resource", op.Resource, "action", op.Action, "parent_pid", p.PID)
+		e.lingering.add(p, op.Resource, op.Action)
+	}}
+}
+
+// runConclusively runs an agent, and returns no result that a remnant could overturn.
+//
+// Remnants are killed only after a successful stop, so that the agent can first shut down a
+// half-started service cleanly. A probe or a demotion fails instead, which leads to a stop. Once the
+// remnants are gone, the agent runs again, because they may have acted after it had looked.
+func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
+	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
+	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
+	first := c.Run(ctx, req)
+	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })
+	if len(remnants) == 0 {
+		return first
+	}
+	wait := exitGrace
+	if req.Action == "stop" {
+		e.killRemnants(remnants)
+		wait = timeLeft(exec.UnkillableAfter)
+	}
+	e.awaitRemnants(ctx, remnants, wait)
+	var res agents.Result
+	switch remnants = slices.DeleteFunc(remnants, remnant.isGone); {
+	case ctx.Err() != nil:
+		res = agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
+	case len(remnants) > 0:
+		res = agents.Failed(agents.GenericError, agents.StatusDone,
+			"processes of a failed %s are still running below process %d", remnants[0].action, remnants[0].subreaper.PID)
+	default:
+		req.Timeout = min(req.Timeout, timeLeft(repeatTimeout))
+		res = c.Run(ctx, req)
+	}
+	res.Started = first.Started
+	return res
+}
+
+// canOverturn reports whether a result says that the resource is stopped or unpromoted, although
+// the remnant could still change that.
+func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
+	switch res.Exit {
+	case agents.OK, agents.Degraded:
+		return req.Action == "stop" || r.action == "promote" && (req.Action == "demote" || req.Probe())
+	case agents.NotRunning, agents.NotInstalled, agents.InvalidParam: // The scheduler can read these as "stopped".
+		return req.Probe() || req.Action == "stop"
+	default:
+		return false
+	}
+}
+
+func (e *Executor) killRemnants(remnants []remnant) {
+	for _, r := range remnants {
+		if !r.isGone() {
+			e.cfg.Log.Warn("killing the processes of a failed operation that the stop did not end",
+				"resource", r.resource, "action", r.action, "parent_pid", r.subreaper.PID)
+			exec.KillDescendants(r.subreaper)
+		}
+	}
+}
+
+// awaitRemnants waits until the remnants are gone, the timeout expires or ctx is canceled.
+func (e *Executor) awaitRemnants(ctx context.Context, remnants []remnant, timeout time.Duration) {
+	deadline := e.cfg.Clock.Now() + timeout
+	for _, r := range remnants {
+		for !r.isGone() && ctx.Err() == nil && e.cfg.Clock.Now() < deadline {
+			<-e.cfg.Clock.NewTimer(remnantPoll).C()
+		}
+	}
+}

@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package runner
+
+import (
+	"os"
+	osexec "os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/agents/ocf"
+)
+
+func TestMain(m *testing.M) {
+	exec.ServeSubreaper()
+	os.Exit(m.Run())
+}
+
+// A full file system can leave the journal empty. The test imitates the crash by starting the next
+// executor while the old one is idle.
+func TestFenceAgentIsKilledDespiteAnEmptyJournal(t *testing.T) {
+	startFenceAgent := func(e *Executor) (died func(ms int) bool) {
+		agent := osexec.CommandContext(t.Context(), "sh", "-c", "echo; sleep 100 & wait")
+		agent.Env, agent.SysProcAttr = append(os.Environ(), e.FenceEnv()...), &syscall.SysProcAttr{Setsid: true}
+		out, _ := agent.StdoutPipe()
+		if err := agent.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			_ = syscall.Kill(-agent.Process.Pid, syscall.SIGKILL)
+			_ = agent.Wait()
+		})
+		_, _ = out.Read(make([]byte, 1))
+		return waitDead(t, agent.Process.Pid)
+	}
+	class := ocf.New(ocf.Config{})
+	cfg := config(t, class)
+	ours, otherNodes := startFenceAgent(open(t, cfg)), startFenceAgent(open(t, config(t, class)))
+	if err := os.Truncate(filepath.Join(cfg.Dir, "journal"), 0); err != nil {
+		t.Fatal(err)
+	}
+	open(t, cfg)
+	if !ours(10_000) {
+		t.Error("the fence agent of the crashed executor still runs")
+	}
+	if otherNodes(0) {
+		t.Error("the fence agent of another node was killed")
+	}
+}
