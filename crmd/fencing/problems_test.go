@@ -38,7 +38,7 @@ func TestProblemsReportsConfigurationMistakes(t *testing.T) {
 		},
 		{
 			name: "values", params: `<nvpair id="a" name="pcmk_delay_max" value="soon"/><nvpair id="b" name="pcmk_host_map" value="node1"/>`,
-			want: `pdu: pcmk_host_map: invalid value "node1"` + "\n" + `pdu: pcmk_delay_max: invalid value "soon"`,
+			want: `pdu: parameter pcmk_host_map has the invalid value "node1"` + "\n" + `pdu: parameter pcmk_delay_max has the invalid value "soon"`,
 		},
 		{
 			name: "topology", topology: `<fencing-topology><fencing-level id="l1" index="1" target="node3" devices="pdu, ipmi"/></fencing-topology>`,
