@@ -40,9 +40,9 @@ func main() {
 	}
 }
 
-// signalContext returns a context that is canceled by SIGTERM or SIGINT. Catching signals
-// requires three extra threads, so a short-lived tool starts catching them only after it
-// has run for a while. Until then, a signal kills the process.
+// signalContext returns a context that is canceled by SIGTERM or SIGINT. Catching signals costs
+// three extra threads. For a tool that normally exits quickly, the handler is therefore installed
+// only after 50 ms. An earlier signal simply kills the process.
 func signalContext(brief bool) context.Context {
 	const long = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())

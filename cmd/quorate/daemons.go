@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cmd/internal/transitiond"
 )
 
-// daemons maps program names to the daemons that run under those names. Because the
-// daemons are built in, the quorate program is the only binary that a machine needs. "make
-// install" installs separate daemon programs instead, which use less memory.
+// daemons maps each daemon's program name to its main function. With the daemons built in, a
+// machine needs no binary other than quorate. A regular installation ("make install") still has a
+// separate program for each daemon, because those programs use less memory.
 func daemons() map[string]func() {
 	return map[string]func(){
 		"cibd":              cibd.Main,

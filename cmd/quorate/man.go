@@ -21,10 +21,12 @@ import (
 const manHead = ".\\\" SPDX-FileCopyrightText: The Quorate authors\n.\\\" SPDX-License-Identifier: GPL-2.0-or-later\n" +
 	".\\\" Made by make generate from the tool's own options and docs/man/src; change those.\n"
 
-// generateManual implements "quorate man SOURCES TARGET OPERATIONS", which generates the tools'
-// man pages in TARGET. Each page consists of the tool's options, the hand-written text in
-// SOURCES/NAME.man and the shared sections in SOURCES/common.man. It also generates the
-// reference of CIB options, both as a man page and as a Markdown page in OPERATIONS.
+// generateManual implements "quorate man SOURCES TARGET OPERATIONS". It writes a man page for each
+// tool to the directory TARGET. A page combines the tool's options, the text in SOURCES/NAME.man
+// and the shared sections in SOURCES/common.man.
+//
+// The command also writes the reference of CIB options, as a man page in TARGET and as a Markdown
+// page in OPERATIONS.
 func generateManual(ctx context.Context, args []string) int {
 	if len(args) != 3 {
 		fmt.Fprintln(os.Stderr, "quorate: usage: quorate man SOURCES TARGET OPERATIONS")

@@ -54,7 +54,7 @@ func TestEachToolHasUniqueNameAndSummary(t *testing.T) {
 	}
 }
 
-func TestEachToolHasAManualPage(t *testing.T) {
+func TestEachToolHasManualPage(t *testing.T) {
 	for _, tool := range tools() {
 		if tool.Dir == cli.NoLink {
 			continue

@@ -38,8 +38,9 @@ type Keeper struct {
 	Given string   // the directory in which the administrator may put cert.pem and key.pem
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
-	// Addresses lists extra IP addresses to include when a certificate is created. A change to the
-	// list does not trigger a new certificate, because service addresses often move between nodes.
+	// The Addresses field lists extra IP addresses to put into a newly created certificate. The
+	// certificate is not replaced when this list changes, because service addresses often move
+	// between nodes.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func TestCertificateIsRenewedOrReplaced(t *testing.T) {
+func TestCertificateIsRenewedOrReplacedWhenNeeded(t *testing.T) {
 	now := time.Now()
 	fresh := func(name string) *Keeper {
 		return &Keeper{Given: t.TempDir(), State: t.TempDir(), Names: []string{name}, Now: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}

@@ -40,7 +40,7 @@ type Cluster struct {
 	Failures    []string     // operations that fail, as RSC_OP_INTERVAL@NODE=RC
 	Frozen      bool         // if true, the scheduler does not react to writes
 	BeforeWrite func()       // called once, just before the next write
-	Calls       atomic.Int32 // the number of requests for an action that the controller has received
+	Calls       atomic.Int32 // counts the controller calls that would change the cluster
 	Open        atomic.Int32 // the number of open backends
 
 	mu       sync.Mutex

@@ -94,8 +94,8 @@ func settle(root *etree.Element, failures []string) error {
 		if err != nil || len(r.Graph.Synapses) == 0 {
 			return err
 		}
-		// Add the epoch to the time, so that operations from different writes get
-		// different timestamps.
+		// Advance the clock by one second per CIB epoch, so that operations from different writes
+		// get different timestamps.
 		(&simulate.Run{
 			CIB:      root,
 			Graph:    r.Graph,

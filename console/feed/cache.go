@@ -27,18 +27,21 @@ func newSnapshot(root *etree.Element) *cibSnapshot {
 
 func emptySnapshot() *cibSnapshot { return newSnapshot(document.Empty(document.DefaultSchema)) }
 
-// A Shelf is a cache that lets the feeds of different users share identical CIB documents, which
-// account for most of the console's memory use. Each feed reads the CIB with its own user's
-// permissions, and uses a shared copy only if that copy is equal. A user therefore never sees
-// data that ACLs hide. The zero value is ready to use.
+// A Shelf is a cache of CIB documents that the feeds of all users share. It saves memory, because
+// CIB documents are the console's largest data.
+//
+// Sharing never reveals data that ACLs hide. Each feed reads the CIB with its own user's
+// permissions, and uses a cached document only if it equals what the feed has read.
+//
+// The zero value is ready to use.
 type Shelf struct {
 	mu        sync.Mutex
 	snapshots []weak.Pointer[cibSnapshot] // guarded by mu
 }
 
-// intern calls build to create a CIB document, and returns a snapshot of it. If the cache already
-// has an equal document, the existing snapshot is returned. Calls to build are serialized to limit
-// memory use.
+// intern returns a shared snapshot of the CIB document that the given function builds. It reuses a
+// cached snapshot if an equal one exists. Only one document is built at a time, to limit memory
+// use.
 func (s *Shelf) intern(build func() (*etree.Element, error)) (*cibSnapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,9 +22,9 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	slowPolls  = 10 // the number of polls between two runs of the slow checks
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of CIB patchsets that a feed queues. Patchsets are queued
-	// because applying one requires copying the CIB. They are applied when a reader needs the CIB,
-	// or when the cluster is idle.
+	// maxBacklog limits the number of CIB patchsets that a feed queues. A feed does not apply each
+	// patchset on arrival, because that would copy the CIB every time. It applies the whole queue
+	// when a reader needs the CIB or when the cluster is idle.
 	maxBacklog = 500
 )
 

@@ -75,8 +75,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	now := f.facts
 	f.mu.Unlock()
 	s := &view.Scene{Picture: picture, Paper: true, Facts: view.Facts{Self: node, Changes: now.Changes, Access: now.Access}}
-	// A saved scheduler input does not record quorum votes. Use the current votes of the
-	// nodes that were online when the input was saved.
+	// A saved scheduler input records which nodes were online, but not how many votes they had.
+	// Assume that each node had as many votes as it has now.
 	votes := &s.Ring.View
 	votes.Quorum, votes.TotalVotes = now.Ring.View.Quorum, now.Ring.View.TotalVotes
 	for _, m := range now.Ring.View.Nodes {
@@ -125,8 +125,8 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 }
 
 // loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest first.
-// Each request gets only a short time slice, and a page repeats the request if it needs more.
-// Loading therefore stops soon after the user leaves the page.
+// It works on each request for only a short time, and an open page asks again for whatever is still
+// missing. Loading therefore stops soon after the user leaves the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

@@ -39,7 +39,9 @@ func (p *poller) poll(ctx context.Context) {
 	defer cancel()
 	wg.Go(func() { errRing = storeOnSuccess(&p.Ring)(p.Bus.Status(ctx)) })
 	wg.Go(func() { errController = p.askController(ctx, epoch) })
-	if errCIB == nil && p.round%slowPolls == 0 { // a hung daemon keeps its watches open, so probe it
+	// Query the CIB daemon now and then to detect a hang. The watch alone would not reveal one,
+	// because it stays open.
+	if errCIB == nil && p.round%slowPolls == 0 {
 		_, errCIB = p.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
 	}
 	wg.Wait()
@@ -61,7 +63,9 @@ func (p *poller) poll(ctx context.Context) {
 		if p.Denied && !same {
 			p.snapshot, p.backlog = emptySnapshot(), nil
 		}
-		if p.version == p.lastVersion { // the cluster is idle, so all feeds can share one copy of the CIB
+		// The CIB has not changed since the last poll. Apply the queued patchsets now, so that all
+		// feeds can share one copy of the CIB.
+		if p.version == p.lastVersion {
 			p.catchUpLocked()
 		}
 		p.lastVersion = p.version

@@ -31,7 +31,7 @@ type answer struct {
 	*explain.Answer
 	err     error
 	version cib.Version   // the CIB version that was explained
-	pending chan struct{} // closed when the computation of a newer answer ends
+	pending chan struct{} // closed when the running computation of a new answer has finished
 }
 
 type explainRequest struct {
@@ -40,9 +40,9 @@ type explainRequest struct {
 	into  *answer
 }
 
-// Why explains why a service runs where it does, or why it is stopped. It returns nil if the
-// explanation is not ready by the deadline. Explanations are cached until the configuration or the
-// service's state changes.
+// Why returns an explanation of a service's placement, or of the reason that the service is
+// stopped. It returns nil if the explanation is not ready by the deadline. Explanations are cached
+// until the configuration or the service's state changes.
 func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
 		return nil, errors.New("Your role hides parts of the configuration, so the console cannot determine the cause.")

@@ -64,7 +64,9 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	f := &Field{
 		Name: "p:" + p.Name, Label: p.Name, Help: strings.TrimSpace(cmp.Or(p.Long, p.Short)), Default: p.Default,
 		Required: p.Required && p.Default == "" && !p.Deprecated,
-		Secret:   p.Private && p.Name != "user", // agents mark "user" as private only to keep it out of digests
+		// The parameter "user" is not a secret. Agents mark it as private only to exclude it from
+		// operation digests.
+		Secret: p.Private && p.Name != "user",
 	}
 	switch p.Type {
 	case "integer":

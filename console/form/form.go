@@ -114,7 +114,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	case !f.Lines:
 		f.Value = quote.Line(f.Value)
 	}
-	// Offer the current value even if it is not listed, such as "on" instead of "true".
+	// Add the current value to the choices if it is missing. For example, the CIB may say "on"
+	// while the choices are "true" and "false".
 	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) {
 		f.Choices = append([]string{f.Value}, f.Choices...)
 	}
@@ -189,8 +190,8 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// addRemainingFields creates a field for each nvpair of the owner element that the known fields do
-// not cover.
+// addRemainingFields appends a form field for each of the owner element's nvpairs that has no field
+// yet. It returns the extended list of fields.
 func (f *Form) addRemainingFields(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {

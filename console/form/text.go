@@ -68,9 +68,9 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// makeTextEditor turns f into a form with a single text field. Secrets are masked in the displayed
-// text. They keep their real values, because only the user's edits are merged into the
-// configuration.
+// makeTextEditor turns f into a form with a single text field. The displayed text has its secrets
+// masked. Saving the form does not overwrite the real secrets, because only the user's edits are
+// merged into the configuration.
 func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
@@ -84,7 +84,9 @@ func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text st
 	}}
 	f.Groups = []Group{{Title: "Configuration", Fields: []*Field{field}}}
 	f.finish = func() error {
-		f.root, _ = merge.Diff(shown, edited).Apply(f.root) // conflicts are expected, because the secrets were masked
+		// Ignore merge conflicts. They occur because the displayed text has masked secrets and the
+		// configuration has the real ones.
+		f.root, _ = merge.Diff(shown, edited).Apply(f.root)
 		for nv := range document.All(f.root, "nvpair") {
 			if document.Get(nv, "value") == records.Hidden {
 				return fmt.Errorf("the hidden value of %s cannot be kept, because the entry was renamed or copied; "+

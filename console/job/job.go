@@ -22,9 +22,10 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. A move or a restart changes the
-	// configuration temporarily, and stepTimeout is also the rollback time for that change. The
-	// cluster performs the rollback even if the console's node has died.
+	// stepTimeout is how long the console waits for one step. It is also the timeout after which
+	// the cluster rolls back the temporary change of a move or restart, even if the console's node
+	// has died. That rollback is set up only if the user has unrestricted access and no other
+	// commit awaits confirmation.
 	stepTimeout = 30 * time.Minute
 	// gracePeriod is how long to wait for a planned action once the cluster is idle. If the
 	// action has not happened by then, it counts as failed.
@@ -44,22 +45,24 @@ type Job struct {
 	Plan  *plan.Plan
 	Trial string // the ID of the job's commit, if that commit must be confirmed
 
-	feed    *feed.Feed
-	before  *view.Scene // the scene at the start of the current step
-	epoch   uint64      // the CIB epoch that the job's next write expects to find
-	fenced  bool        // the job fenced a node; a node that rejoins may change the configuration
-	written bool        // Begin has already run the first step
+	feed   *feed.Feed
+	before *view.Scene // the scene at the start of the current step
+	epoch  uint64      // the CIB epoch that the job's next write expects to find
+	// The fenced field is set once the job has fenced a node. Later writes then skip the epoch
+	// check, because the node may change the configuration when it rejoins.
+	fenced  bool
+	written bool // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
 
 	mu       sync.Mutex
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job. If the plan starts with a CIB write, Begin performs that write, and [Job.Run]
-// runs the remaining steps. A nonzero timer makes the cluster roll the write back unless the user
-// confirms it within that time.
+// Begin starts a job. If the plan's first step is a CIB write, Begin performs it. [Job.Run] runs
+// all remaining steps. If timer is not zero, the user must confirm the write within that time, or
+// the cluster rolls it back.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
-	p.After = nil // drop the resulting CIB to save memory
+	p.After = nil // free the predicted CIB, which is no longer needed
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
 	j.publish(view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, false)
 	first := p.Steps[0]
@@ -164,8 +167,9 @@ func (j *Job) awaitStep(ctx context.Context, step int) error {
 	return ctx.Err()
 }
 
-// updateProgress checks which of a step's planned actions have happened. It returns the names of
-// the services and nodes that still have unfinished actions, and the first failure.
+// updateProgress checks which of a step's planned actions have happened. Its first result names the
+// services and nodes that still have unfinished actions. Its second result is the first action that
+// failed, as an error.
 func (j *Job) updateProgress(s *view.Scene, step int) (open []string, failure error) {
 	for _, row := range j.Plan.Rows {
 		for i := range row.Moves {
@@ -243,7 +247,9 @@ func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 			reached = promoted
 		case "Start", "Move", "Migrate":
 			reached = active
-		default: // the action leaves the state unchanged, so look for a new operation in the history
+		default:
+			// An action such as a restart ends in the same state that it began in. Detect it by a
+			// new operation in the history.
 			reached = active && (was == nil || was.Last(node) != is.Last(node)) && (promoted || m.Next != status.RolePromoted)
 		}
 	}

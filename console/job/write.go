@@ -73,8 +73,8 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 }
 
 // sendWithRetry sends a CIB write, and retries as long as the outcome is unknown. The request ID
-// prevents the write from being applied twice. A retry that the daemon did not get to leaves the
-// outcome of the earlier attempt unknown.
+// prevents the write from being applied twice. If a retry never reaches the daemon, the outcome is
+// still unknown, because an earlier attempt may have been applied.
 func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for try := range writeTries {
@@ -98,7 +98,8 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
 	if diff == nil {
-		// The CIB may have the change from an attempt that was never acknowledged, so write anyway.
+		// The CIB already has the change, but it may come from an earlier write that was never
+		// acknowledged. Send an empty patch to get an acknowledgment.
 		empty := document.Compact(document.New("diff", "format", "2"))
 		_, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: empty})
 		return was.Epoch, err
@@ -124,8 +125,8 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 }
 
 // write applies a plan step's change to the CIB. It fails if someone else has changed the
-// configuration in the meantime. A step that reverts a temporary change is exempt from this
-// check.
+// configuration in the meantime. That check is skipped for a step that reverts a temporary change,
+// and after the job has fenced a node.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
 	if err != nil {

@@ -26,8 +26,8 @@ func (s *scriptedStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{}, s.answers[min(s.requests, len(s.answers))-1]
 }
 
-// The daemon dies during a write, and refuses connections for a while. A retry that is not sent
-// says nothing about the first attempt.
+// The daemon dies during a write and then refuses connections for a while. The refused retries must
+// not be reported as a failed write, because the first attempt may have been applied.
 func TestUnsentRetryLeavesOutcomeUnknown(t *testing.T) {
 	unsent := cib.NotSent(errors.New("connection refused"))
 	synctest.Test(t, func(t *testing.T) {
@@ -41,7 +41,8 @@ func TestUnsentRetryLeavesOutcomeUnknown(t *testing.T) {
 	})
 }
 
-// The CIB may have a step's change from an attempt that was never acknowledged.
+// A step must get an acknowledgment even if the CIB already contains the step's change. That change
+// may come from an earlier write that was never acknowledged.
 func TestStepWithoutChangeWaitsForAcknowledgement(t *testing.T) {
 	root, failure := document.Empty(""), &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade}
 	if _, err := compareAndSwap(t.Context(), &scriptedStore{answers: []error{failure}}, root, root); !errors.Is(err, failure) {

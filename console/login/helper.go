@@ -27,8 +27,8 @@ type Helper struct {
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// Become switches this process to a user. It returns a string that identifies the user
-	// and the user's groups. See the function [Become].
+	// The Become function switches this process to the named user. It returns a string that
+	// identifies the user and the user's groups. The real implementation is [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }
 

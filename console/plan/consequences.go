@@ -99,7 +99,7 @@ func (b *builder) recordChanges(c *status.Cluster, changes []sched.Change) {
 	for _, ch := range changes {
 		alike[act{topOf(ch), view.Decision(c, ch)}]++
 	}
-	late := map[string]int{"Promote": 1} // promotions come after demotions, as in the real cluster
+	late := map[string]int{"Promote": 1} // list promotions last, so that they follow the demotions
 	slices.SortStableFunc(changes, func(x, y sched.Change) int { return late[x.Verb] - late[y.Verb] })
 	for _, ch := range changes {
 		name, text := cmp.Or(ch.Node, ch.Resource), view.Decision(c, ch)
@@ -199,8 +199,8 @@ func (b *builder) reportRegressions() {
 	}
 }
 
-// estimateDowntime estimates a service's downtime. The estimate is based on how long each
-// interrupting operation took the last time.
+// estimateDowntime estimates how long the planned actions will interrupt a service. The estimate is
+// based on how long the service's operations took the last time they ran.
 func (b *builder) estimateDowntime(s *view.Service, moves []Move) string {
 	var total time.Duration
 	interrupted, known := false, true

@@ -53,7 +53,7 @@ type Plan struct {
 	Epoch   uint64
 	Digest  string
 	Reverse merge.Change // the change that undoes the plan
-	Back    string       // a console request that undoes the plan, if the Reverse field cannot
+	Back    string       // a console request that undoes the plan; used if no CIB change can undo it
 }
 
 // A Kind is the type of a plan step.
@@ -85,11 +85,11 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// Undo is called for a request with do=undo. It finds the earlier change that the request
-	// refers to. It returns a title for that change, and the edit that reverses it.
+	// The Undo callback handles a request with do=undo. It looks up the change that the user wants
+	// to undo, and returns that change's title and the edit that reverses it.
 	Undo func(url.Values) (string, merge.Change, error)
-	// Canceled and Hurried are optional callbacks that limit the planning time. If Canceled returns
-	// an error, planning fails with that error. If Hurried returns an error, planning continues but
+	// The optional callbacks Canceled and Hurried limit the planning time. If Canceled returns an
+	// error, planning fails with that error. If Hurried returns an error, planning continues but
 	// skips the fault tolerance analysis.
 	Canceled, Hurried func() error
 }
@@ -168,9 +168,9 @@ func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// ACLs may hide so much that the user's view of the CIB is not a valid CIB. Report schema
-	// errors only if the view was valid before the change. Otherwise the CIB daemon does the
-	// validation.
+	// Report schema errors only if the user's copy of the CIB was valid before the change. ACLs can
+	// hide required elements and so make that copy invalid. In that case, leave the validation to
+	// the CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s",
 			strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
@@ -208,8 +208,8 @@ func (b *builder) conclude() error {
 	if len(b.Steps) == 0 {
 		b.Off = cmp.Or(b.Off, "There is nothing to change.")
 	}
-	// Hash the request and the CIB epoch, which together determine the steps. The content
-	// of the steps is not hashed, because it may contain secrets.
+	// Hash the CIB epoch and what the dialog shows: the title, the diff, the commands and the
+	// consequences. Do not hash the steps themselves, because they may contain secrets.
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q %q %q", b.Epoch, b.Title, b.Diff, b.Commands)
 	for _, row := range b.Rows {
@@ -233,8 +233,8 @@ func (b *builder) timer() {
 	b.Timer = 0
 }
 
-// MayTry reports whether a user may make a change that is rolled back unless it is confirmed. That
-// requires unrestricted access to the CIB.
+// MayTry reports whether a user may use automatic rollback, which reverts a change that is not
+// confirmed in time. This feature requires unrestricted access to the CIB.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
 // describeDiff shows the change of the configuration, without secrets.

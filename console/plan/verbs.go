@@ -176,8 +176,9 @@ func (b *builder) form() error {
 	return b.addWriteStep(Write, next)
 }
 
-// remove plans the deletion of an object. A running resource is stopped in a separate step first.
-// Deleting it directly would also delete its ordering constraints, and the stop would ignore them.
+// remove plans the deletion of an object. If the object is a running resource, a separate step
+// stops it first, while its ordering constraints still exist. Deleting the resource also deletes
+// those constraints, so a later stop would ignore them.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)
@@ -199,7 +200,7 @@ func (b *builder) remove() error {
 	b.requireWritable(o.Kind.Section)
 	return b.addEditStep(Write, func(c *config.Config) (err error) {
 		for _, id := range ids {
-			if _, ok := c.Find(id); ok { // a group is deleted with its last member
+			if _, ok := c.Find(id); ok { // deleting a group's last member also deletes the group
 				b.command("crm", "configure", "delete", id)
 				err = cmp.Or(err, c.Delete(id))
 			}

@@ -40,10 +40,11 @@ func Shown(root *etree.Element) *etree.Element {
 	return out
 }
 
-// Decidable returns the CIB to pass to the scheduler. The caller must not modify it. If ACLs hide
-// some parameters from the user, the parameter digests in the operation history are missing too.
-// The scheduler would then plan needless restarts, so Decidable fills in digests computed from the
-// visible parameters.
+// Decidable returns the CIB to pass to the scheduler. The caller must not modify it.
+//
+// If ACLs hide parameters from the user, the operation history also lacks its parameter digests.
+// Without digests, the scheduler would plan needless restarts. Decidable therefore adds digests,
+// which it computes from the visible parameters.
 func (s *Scene) Decidable() *etree.Element {
 	root := schema.Current(s.Root)
 	if !s.Access.Hides {

@@ -80,8 +80,9 @@ func order(e *etree.Element, sets []string) string {
 	return text
 }
 
-// setsOf describes a constraint's resource sets as a list. A sequential set yields one
-// item per member. Any other set yields a single item.
+// setsOf returns the resources in a constraint's resource sets, as a list of strings for display.
+// Each member of a sequential set is a separate string. All members of a non-sequential set share
+// one string, in parentheses.
 func setsOf(e *etree.Element) []string {
 	var out []string
 	for set := range document.Children(e, "resource_set") {

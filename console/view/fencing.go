@@ -70,8 +70,9 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A successful event names only one device, but proves that the device's whole fencing
-		// level works. A failed event names no device, because it means that every level failed.
+		// A successful fencing event names only one device, but it proves that all devices of that
+		// fencing level work. A failed fencing event counts against every device, because fencing
+		// fails only when all levels have failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):

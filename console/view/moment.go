@@ -29,8 +29,8 @@ type Moment struct {
 	Names    []string // the services and nodes that the decisions affect
 	Nodes    map[string]string
 	Failures []string
-	// After maps each service to its placement once the scheduler's decisions have been
-	// executed.
+	// The After field maps each service to the nodes on which it will run once the scheduler's
+	// decisions have been executed.
 	After map[string][]Place
 }
 
@@ -72,7 +72,7 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 func cloneString(s string) string { return strings.Clone(s) }
 
 func (m *Moment) add(c sched.Change, of *Service, text string) {
-	if c.Reason != "" && c.Reason != "node availability" { // the scheduler gives this reason for nearly every stop
+	if c.Reason != "" && c.Reason != "node availability" { // omit the reason that nearly every stop has
 		text += " (" + c.Reason + ")"
 	}
 	m.Decided = append(m.Decided, cmp.Or(c.Node, status.StripInstance(c.Resource))+" "+text)
@@ -88,8 +88,8 @@ func (m *Moment) add(c sched.Change, of *Service, text string) {
 	}
 }
 
-// Outcome reports whether the decisions of this scheduler run were executed. It compares them with
-// a later state of the cluster.
+// Outcome returns a mark that shows whether the decisions of this scheduler run were executed. It
+// finds that out by comparing the decisions with a later state of the cluster.
 func (m *Moment) Outcome(later *Picture) Mark {
 	var missed []string
 	end := m.At
@@ -136,9 +136,9 @@ type Chapter struct {
 // Story converts summaries of scheduler runs into entries for the History page. The runs must be
 // sorted oldest first. The entries are returned newest first.
 //
-// A scheduler run with nothing new to report is omitted, unless it is the chosen run. A
-// configuration change that caused no action gets an entry of its own, without a scheduler input.
-// If toNow is true, changes made after the last run are included.
+// Runs with nothing new to report are omitted, except for the run that the user has selected. A
+// configuration change that caused no action gets a separate entry. If toNow is true, the result
+// also includes the changes that were made after the last run.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -149,7 +149,9 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		if i == 0 { // no earlier input is available for comparison; a DC that has died may hold it
+		// The first run has no predecessor to compare with. For example, the earlier scheduler
+		// inputs may be on a DC that has died.
+		if i == 0 {
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })
 		}
@@ -230,7 +232,8 @@ func (c *Chapter) About(name string) bool {
 	}), name)
 }
 
-// A Span is a period during which a service was placed on a node. X and Width are percentages.
+// A Span is a bar on a timeline. It shows a period during which a service ran on a node. X and
+// Width are percentages of the timeline's width.
 type Span struct {
 	X, Width float64
 	Promoted bool

@@ -20,7 +20,7 @@ type Notice struct {
 	Detail, Command string
 	Actions         []Action
 	Link, LinkLabel string
-	Elsewhere       bool // the other nodes' consoles may know more
+	Elsewhere       bool // if true, suggest checking the consoles of the other nodes
 }
 
 var daemonWords = map[string]string{"crmd": "The controller", "cibd": "The CIB daemon", "messagingd": "The messaging daemon"}
@@ -135,8 +135,8 @@ func (s *Scene) fencingOf(n *Node) []Notice {
 	return []Notice{out}
 }
 
-// describeBlockedServices returns the names of the services that cannot be recovered until the given node
-// is fenced.
+// describeBlockedServices returns a sentence that names the services whose recovery is waiting for
+// node n to be fenced. It returns "" if there are none.
 func (s *Scene) describeBlockedServices(n *Node) string {
 	column := slices.Index(s.Nodes, n)
 	ids := IDs(slices.DeleteFunc(s.Down(), func(v *Service) bool { return v.Cells[column].Tone != Bad }))

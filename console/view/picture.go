@@ -52,7 +52,7 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// Is reports whether m, a node as the messaging layer knows it, is the same node as n. Nodes are
+// Is reports whether n is the same node as m, which comes from the messaging layer. The nodes are
 // compared by name, or by ID if m has no name.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID
@@ -242,7 +242,7 @@ func (d pictureBuilder) failCount(r *status.Resource, n *status.Node) string {
 	}
 }
 
-// An Op is the last operation of a resource on a node, other than a monitor.
+// An Op is a resource's most recent non-monitor operation on one node.
 type Op struct {
 	Node, Task      string
 	Key             string // unique to each execution of an operation

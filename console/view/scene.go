@@ -28,10 +28,10 @@ type Facts struct {
 	Fences     []crmd.FenceEvent
 	Changes    []records.Change
 	Access     records.Access
-	// Seen maps each current condition to the time at which the console first observed it.
-	// It covers only conditions for which the cluster records no time. The keys are the
-	// names of unresponsive daemons and missing nodes, the IDs of pending fencing
-	// operations, and the special keys [NoDC] and [Joined].
+	// The Seen field records when the console first noticed each current condition, such as a
+	// missing node. It is used for conditions that have no timestamp in the cluster. A key is the
+	// name of an unresponsive daemon, the name of a missing node, the ID of a pending fencing
+	// operation, or one of the special keys [NoDC] and [Joined].
 	Seen map[string]time.Time
 }
 
@@ -178,8 +178,9 @@ func (s *Scene) Trial() *trial.Trial {
 	return nil
 }
 
-// Author returns the latest configuration change that set an attribute of the object with the given
-// ID, or nil. If id is empty, the attribute is a cluster property.
+// Author returns the configuration change that most recently set the named attribute, or nil if
+// none is known. The id argument selects the object that has the attribute. An empty id selects the
+// cluster properties.
 func (s *Scene) Author(id, name string) *records.Change {
 	prefix := strings.TrimPrefix(id+": "+name+"=", ": ")
 	for i, c := range s.Changes {

@@ -23,7 +23,7 @@ type Service struct {
 	Mark
 	ID, Kind, Description         string
 	Up                            bool
-	Stopped                       bool // the parts that are not running were stopped deliberately
+	Stopped                       bool // any part that is not running was stopped on purpose
 	Promotable, Cloned, Unmanaged bool
 	Cells                         []Cell   // one for each node in Picture.Nodes
 	On, Promoted                  []string // node names
@@ -195,7 +195,9 @@ func (d pictureBuilder) collection(r *status.Resource, members []*Service) *Serv
 	}
 	for _, m := range members {
 		if s.Up && !m.Up {
-			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since // later members are down only because this member is down
+			// The first member that is down determines the state, because it keeps all later
+			// members down too.
+			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since
 		}
 		if s.Up && m.Since.After(s.Since) {
 			s.Since = m.Since
@@ -250,7 +252,9 @@ func (s *Service) deriveState(nodes []*Node) {
 		s.Tone, s.Word = Good, "up"
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
-	case broken: // a failed service does not count as stopped, and the time of an earlier stop is irrelevant
+	case broken:
+		// Show a failed service as down, not as stopped. Also clear its timestamp, which may belong
+		// to an earlier stop.
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

@@ -25,8 +25,8 @@ type Why struct {
 	Waits              string // the other resource that this one is waiting for
 }
 
-// A Cause is one reason for a resource's placement. By is the configuration change that introduced
-// the reason, or nil if that change is unknown.
+// A Cause is one reason for a resource's placement. Its By field is the configuration change that
+// is responsible, or nil if that change is unknown.
 type Cause struct {
 	Text string
 	By   *records.Change
@@ -48,8 +48,9 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// Why prepares an answer from package explain for display. Unless the user asked about a specific
-// node, it drops the suggestions that would only move or demote the service.
+// The Why method converts an answer from package explain into the form that a page displays. It
+// omits suggestions that would only move or demote the service, unless the user asked about a
+// specific node.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {

@@ -92,7 +92,7 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 	}
 }
 
-func TestWriteAccessExpiresBeforeSession(t *testing.T) {
+func TestWriteAccessExpiresSoonerThanSession(t *testing.T) {
 	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
 		advanceClock(idleLimit - time.Second)

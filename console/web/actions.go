@@ -191,8 +191,8 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// handleKeep confirms a change that would otherwise be rolled back, if the request names one. It
-// also removes the finished job from the page.
+// handleKeep serves two purposes. It confirms the pending commit that the request names, if any, so
+// that the commit is not rolled back. It also removes the finished job from the page.
 func (c *call) handleKeep() error {
 	id := c.get("trial")
 	if id != "" {

@@ -79,7 +79,7 @@ func TestUndoPreservesLaterChanges(t *testing.T) {
 	})
 }
 
-func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
+func TestAnyAdministratorCanConfirmOrRevertChange(t *testing.T) {
 	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
 		other, before := c.as("writer"), c.configuration()

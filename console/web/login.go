@@ -32,9 +32,11 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A loginLimiter limits the rate of password guesses. An attacker at one address cannot lock out
-// the real user at another address. The limiter's memory use is bounded, because it forgets
-// attempts after failureWindow and only so many passwords can be checked in that time.
+// A loginLimiter limits the rate of password guesses. It counts them per address, so an attacker
+// cannot lock out a user who logs in from another address.
+//
+// Its memory use is bounded. It forgets each attempt after failureWindow, and only a limited number
+// of passwords can be checked in that time.
 type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu
@@ -92,9 +94,9 @@ func (c *call) verify(name string) (feed.Backend, error) {
 		"The login service is unavailable. On "+c.cfg.Node+", run systemctl status quorate-console-login.socket")
 }
 
-// login logs a user in. A request from the page's script receives the action key, which
-// allows changes. A plain form submission receives only the session cookie, which allows
-// reading.
+// login handles a login request. If the request comes from the page's script, the response contains
+// the session cookie and the action key, so the user can make changes. A plain form submission gets
+// only the cookie, so that session is read-only.
 func (c *call) login() error {
 	name, key := strings.TrimSpace(c.r.PostFormValue("user")), ""
 	b, err := c.verify(name)

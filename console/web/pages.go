@@ -34,8 +34,8 @@ func (c *call) openForm(q url.Values) (*form.Form, error) {
 }
 
 func (c *call) formPage() error {
-	// A link may select a form, but must not be able to fill it in. Drop all other query
-	// parameters.
+	// A URL may select which form opens, but it must not be able to fill in the fields. Keep only
+	// the query parameters that select the form.
 	maps.DeleteFunc(c.r.Form, func(name string, _ []string) bool {
 		return !slices.Contains([]string{"form", "id", "agent", "recipe", "kind"}, name)
 	})

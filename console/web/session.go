@@ -130,7 +130,9 @@ func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	if len(c.sessions) >= maxSessions { // find the account with the most sessions and evict its least recently used one
+	// At the session limit, evict a session of the account that has the most. Choose its least
+	// recently used session.
+	if len(c.sessions) >= maxSessions {
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
 			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))
 		}))
@@ -180,8 +182,9 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// startBackgroundTask calls start, and runs the function that start returns in the background. The
-// task survives a logout, so that a resource move can still remove its temporary constraint.
+// startBackgroundTask starts a task in two stages. It first calls the start function directly, and
+// then runs the function that this call returns in the background. The task continues after a
+// logout, so that a resource move can still remove its temporary constraint.
 func (c *call) startBackgroundTask(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {

@@ -30,8 +30,9 @@ import (
 // pacemakerVariable is the environment variable that names Pacemaker's crm_simulate.
 const pacemakerVariable = "QUORATE_REAL_SIMULATE"
 
-// everyVariable names an environment variable. If it is set, every cluster state is tested with
-// every option set, instead of with only one or two.
+// everyVariable is the environment variable that enables the exhaustive comparison. If it is set,
+// each cluster state is tested with all option sets. By default, each state is tested with one or
+// two.
 const everyVariable = "QUORATE_EVERY_OPTION"
 
 // corpusXML is the location of the optional corpus of cluster states, outside the module.
@@ -275,9 +276,10 @@ func compareSet(t *testing.T, real string, s *testState, set *optionSet) verdict
 	return sameAnswer
 }
 
-// normalizeSavedCIB removes expected differences from a saved CIB before it is compared. Unlike our
-// crm_simulate, Pacemaker's adds extra XML attributes to failed operations, and saves the implicit
-// resources of guest nodes. It also gives injected node attributes the same ID on different nodes.
+// normalizeSavedCIB removes the known differences between the CIBs that the two programs save.
+// Pacemaker's crm_simulate differs from ours in three ways. It adds extra XML attributes to failed
+// operations. It saves the implicit resources of guest nodes. It reuses the ID of an injected node
+// attribute on different nodes.
 func normalizeSavedCIB(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -373,8 +375,8 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// A timestamp is masked if it is within timestampTolerance of the program's start time, because the
-// program probably generated it.
+// timestampTolerance determines which timestamps are masked. A timestamp this close to the
+// program's start time is masked, because the program probably generated it.
 const timestampTolerance = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".
@@ -396,9 +398,9 @@ func maskTimes(s string, began time.Time) string {
 	})
 }
 
-// nestLikePacemaker rewrites our XML output to match Pacemaker's when events are injected.
-// The schema requires the events inside the modifications element. Pacemaker puts them
-// next to that element instead, and drops all later output.
+// nestLikePacemaker rewrites our XML output so that it can be compared with Pacemaker's. The two
+// differ when events are injected. We put the events inside the modifications element, as the
+// schema requires. Pacemaker puts them after that element, and omits all later output.
 func nestLikePacemaker(t *testing.T, text string) string {
 	t.Helper()
 	root, err := document.Parse([]byte(text))

@@ -20,8 +20,8 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	client := c.Fetch(floatingIP)
 	defer client.Stop()
 
-	// Putting the node in standby moves the group away. When the node comes back online,
-	// the group stays where it is, because the original node has no higher score.
+	// Putting the node in standby moves the group away. The group must not move back when the
+	// standby ends, because the original node does not have a higher score.
 	c.run(one, "crm_standby", "-v", "on", "-N", first.Name)
 	second := c.awaitMove(first, settleTimeout)
 	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRunsOn(second))

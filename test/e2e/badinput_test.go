@@ -223,8 +223,8 @@ func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 	}
 	lab.Until(t, settleTimeout, "the child processes of the killed agents are gone", func() error {
 		for _, n := range c.members() {
-			// A process that left its process group with setsid may survive, as it does
-			// under Pacemaker. All other processes of the agent must be gone.
+			// One process may remain: the one that left the agent's process group with setsid. It
+			// would survive under Pacemaker too. All of the agent's other processes must be gone.
 			if left := len(n.Processes("sleep")); left > 1 {
 				return fmt.Errorf("%d processes remain on %s", left, n.Name)
 			}

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// All nodes lose power while they are writing to the CIB, and lose the data that was not
-// synced. Each node then starts alone and must still have every write that it
-// acknowledged. Starting alone ensures that the data comes from the node's own disk.
+// All nodes lose power while they are writing to the CIB, and their unsynced data is discarded.
+// Each node must still have every write that it acknowledged. The nodes are restarted separately,
+// so that none can get the data from a peer.
 func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	c := newCluster(t, 2)
 	const dir = "/var/lib/pacemaker/cib"

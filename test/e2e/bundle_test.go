@@ -57,7 +57,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 		}
 		return ids
 	}
-	const ofHost = -1 // means that all containers on the host must be recreated
+	const ofHost = -1 // stands for the number of containers on the host
 	first := "shop-" + engine + "-0"
 	for _, row := range []struct {
 		line, failure string
@@ -99,7 +99,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 	}
 }
 
-func TestPodmanBundlePromotesAReplica(t *testing.T) {
+func TestPodmanBundlePromotesOneReplica(t *testing.T) {
 	t.Run("host network", func(t *testing.T) { promotedReplica(t, "host", `ip-range-start="198.51.100.101" host-netmask="24"`) })
 	t.Run("control port only", func(t *testing.T) { promotedReplica(t, "bridge", "") })
 }

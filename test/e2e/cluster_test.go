@@ -170,9 +170,8 @@ func (c *cluster) boot(nodes ...*lab.Node) {
 	c.start(nodes...)
 }
 
-// awaitOnline waits until each of the given nodes has quorum and knows a DC. Each must
-// also report that the given nodes, and no others, are online. awaitOnline returns how
-// long it waited.
+// awaitOnline waits until the given nodes form a cluster, and returns how long that took. Each node
+// must have quorum, know a DC, and report exactly the given nodes as online.
 func (c *cluster) awaitOnline(nodes ...*lab.Node) time.Duration {
 	c.t.Helper()
 	want := names(nodes)

@@ -13,7 +13,7 @@ import (
 
 // This test runs the daemon test suites of Pacemaker 3.0.2. In each suite, the number of
 // passing cases must not fall below the recorded minimum.
-func TestPacemakerDaemonSuites(t *testing.T) {
+func TestQuoratePassesPacemakerDaemonSuites(t *testing.T) {
 	source := os.Getenv("E2E_PACEMAKER_SOURCE")
 	if source == "" {
 		t.Skip("set E2E_PACEMAKER_SOURCE to a source tree of Pacemaker 3.0.2")

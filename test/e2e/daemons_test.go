@@ -22,8 +22,9 @@ type daemonName struct {
 	keepsGoing bool
 }
 
-// daemons lists the daemons of a node. The death of a daemon must not affect running resources. The exception is
-// corosync: without it, a node briefly leaves the cluster and its resources may move.
+// daemons lists the daemons of a node. Killing a Quorate daemon must not affect running resources.
+// If $E2E_UNITS is set, the list has the daemons of corosync and Pacemaker instead. Killing
+// corosync may move resources, because the node briefly leaves the cluster.
 func daemons() []daemonName {
 	if os.Getenv("E2E_UNITS") != "" {
 		return []daemonName{

@@ -45,9 +45,9 @@ func TestMinorDisturbancesDoNotMoveService(t *testing.T) {
 	}
 }
 
-// reexec makes systemd re-execute itself, as during an upgrade. This closes all
-// connections to systemd, even those that a running monitor, start or stop operation is
-// using.
+// reexec checks that no operation fails when systemd re-executes itself, as it does during an
+// upgrade. The re-execution closes all connections to systemd, including those of running
+// operations.
 func (c *cluster) reexec(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
@@ -63,7 +63,8 @@ func (c *cluster) reexec(active *lab.Node) {
 	c.checkAddressStayed(active, began)
 }
 
-// removeWorkingDir checks that a missing working directory for agents is not reported as a resource failure.
+// removeWorkingDir deletes the directory in which agents run, and checks that no resource fails as
+// a result.
 func (c *cluster) removeWorkingDir(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
@@ -148,9 +149,9 @@ func (c *cluster) killWebServerAndAwaitRestart(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// parseRecoveryTimes measures a web server restart from a controller's journal. It returns the
-// total time from the failed monitor to the completed start, and how much of that time the resource
-// agent used.
+// parseRecoveryTimes finds a restart of the web server in a controller's journal and returns two
+// durations. The first is the time from the failed monitor to the completed start. The second is
+// the part of that time that was spent in the resource agent.
 func parseRecoveryTimes(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {

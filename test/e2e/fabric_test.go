@@ -13,7 +13,8 @@ import (
 //go:embed testdata/reservations.sh
 var reservations string
 
-// keyRequiringAgent is an agent that fails to start on a node that has not registered a reservation key.
+// keyRequiringAgent is a resource agent that starts only if its node has registered a reservation
+// key on the shared disk.
 const keyRequiringAgent = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
 exec quorate ocf Dummy "$1"`
 
@@ -105,8 +106,9 @@ reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
 *) exit 1 ;;
 esac`
 
-// The first fence device uses a compiled cluster-glue plugin and cannot fence the node.
-// The cluster must therefore fall back to the external (script) plugin.
+// The cluster has two cluster-glue fence devices. The first uses a compiled plugin, and its host
+// list has none of the cluster's nodes. The cluster must therefore fence with the second device,
+// which uses an external (script) plugin.
 func TestClusterGluePluginFencesNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)

@@ -19,12 +19,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// scaleTimeout extends a time limit for a slower stack or a busy machine. It
-// multiplies the limit by $E2E_PATIENCE or by a load factor, whichever is larger.
+// scaleTimeout extends a time limit for a slower stack or a busy machine. It multiplies the limit
+// by $E2E_PATIENCE or by a load factor, whichever is larger.
 //
-// The load factor is the load average divided by twice the number of CPUs. The test nodes alone can
-// cause that much load, so only additional load extends the limit. Agents slow down in proportion
-// to the load.
+// The load factor is the load average divided by twice the number of CPUs. It exceeds 1 only if the
+// machine has more load than the test nodes cause themselves. The factor is linear because agents
+// slow down in proportion to the load.
 func scaleTimeout(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
@@ -69,8 +69,9 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 }
 
 // slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how
-// much longer than usual the web group took to start, and triples that delay. One share covers the
-// start itself. The other two cover the time that a disconnected node gets to stop its resources.
+// much longer than usual the web group took to start, and returns three times that delay. The delay
+// counts once for the start on the new node, and twice for the time that the disconnected node gets
+// to stop its resources.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A controller exits when it learns that its own node was reported as fenced. Only the
-// administrator may then restart the controller; systemd must not.
-func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
+// A controller exits when it learns that its own node was reported as fenced. It must then stay
+// stopped until an administrator starts it, so systemd must not restart it.
+func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(c.Node(1), settleTimeout, "the device is started", func(s *lab.Status) error {

@@ -148,7 +148,7 @@ func (p legacyPair) pullPublicCable() {
 	p.awaitText(p.two, "cl_status hblinkstatus node1 eth1", "up")
 }
 
-func TestHeartbeatFilesProduceAWorkingCluster(t *testing.T) {
+func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
 	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")
@@ -166,7 +166,7 @@ func longHeartbeatRun(t *testing.T) {
 }
 
 // This test produces the measurements in docs/operations/heartbeat.md.
-func TestHeartbeatAcceptanceTests(t *testing.T) {
+func TestClusterPassesHeartbeatAcceptanceTests(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "keepalive 1\ndeadtime 8\nauto_failback on")
 	p.stopAndReturn()
@@ -181,8 +181,9 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// Check now that no resource has run on two nodes, because the next step deliberately causes a
-	// split brain. The cluster has no fencing to prevent one. A new witness is started afterward.
+	// The next step deliberately causes a split brain, which this cluster cannot prevent without
+	// fencing. Check first that no resource has run on two nodes so far. The check resumes with a
+	// new witness after that step.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
 		t.Errorf("these resources were active on more than one node: %v", twice)
 	}
@@ -210,7 +211,7 @@ func (p legacyPair) settleWithPings() {
 	p.run(p.one, "crm_resource", "--wait")
 }
 
-func TestHeartbeatServicesDoNotFailBackWhenDisabled(t *testing.T) {
+func TestHeartbeatServicesStayWhenFailbackIsOff(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
 	p.settleWithPings()
@@ -218,7 +219,7 @@ func TestHeartbeatServicesDoNotFailBackWhenDisabled(t *testing.T) {
 	p.measureOutage("1c start again, failback off", p.two, p.settleWithPings)
 	p.awaitText(p.one, "cl_status rscstatus", "none")
 	p.measureOutage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
-	p.pullPublicCable() // a node that ran hb_standby must still be able to take the services back
+	p.pullPublicCable() // the services must fail over even to a node that ran hb_standby
 	p.check(p.one.Heal())
 
 	p.run(p.one, "sed", "-i", "s/flag::blue/flag::green/", "/etc/ha.d/haresources")

@@ -26,9 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestMaintenanceModeRestartProbesAllResources restarts all daemons on all nodes while resources are running. One
-// resource is stopped manually while the daemons are down.
-func TestMaintenanceModeRestartProbesAllResources(t *testing.T) {
+// TestAllResourcesAreProbedAfterRestartInMaintenanceMode restarts all daemons on all nodes while
+// resources are running. One resource is stopped manually while the daemons are down.
+func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")

@@ -17,9 +17,10 @@ import (
 // database.
 const pageTimeout = 2 * time.Minute
 
-// runManualPage runs the commands on a page of the manual, in order. Each command must succeed and
-// print the text in its "# shows:" comments. docs/README.md explains that notation. Any further
-// arguments are old/new pairs of strings to substitute in the page first.
+// runManualPage runs the commands on a page of the manual, in order. Each command must succeed. It
+// must also print the text that the page gives in "# shows:" comments (see docs/README.md). The
+// optional arguments are pairs of old and new strings, which are replaced in the page before it
+// runs.
 func (c *cluster) runManualPage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")

@@ -165,9 +165,9 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 	return unix.Major(st.Rdev), unix.Minor(st.Rdev)
 }
 
-// This test uses two nodes and a quorum disk on a block device. If the nodes are
-// partitioned, exactly one keeps quorum. After the network is repaired, both nodes have
-// quorum. If the node that kept quorum then dies, the other node keeps quorum.
+// This test uses two nodes and a quorum disk on a block device. When the nodes are partitioned,
+// exactly one must keep quorum. Once the network is repaired, both must have quorum. The test then
+// kills the winner of the partition, and the other node must keep quorum.
 func TestQuorumDiskPicksOneNodeAfterPartition(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)

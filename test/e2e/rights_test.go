@@ -42,14 +42,16 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 	}
 }
 
-// Daemons that run without root must still honor settings such as a log file in an arbitrary directory.
+// The daemons run without root privileges, but settings that seem to need root must still work. One
+// example is a log file in an arbitrary directory.
 func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	c := newCluster(t, 2)
 	const log = "/srv/cluster/log/corosync.log"
 	conf := strings.ReplaceAll(lab.CorosyncConf(2), "to_logfile: no", "to_logfile: yes\n\tlogfile: "+log)
 	for _, n := range c.members() {
 		c.configureNode(n, conf)
-		// Commands that an administrator adds to the units must run as root.
+		// If an administrator adds a command such as ExecStartPre to a unit, that command must run
+		// as root.
 		for _, unit := range []string{"messagingd", "crmd"} {
 			drop := "[Service]\nExecStartPre=/bin/sh -c 'id -u >/etc/started-" + unit + "'\n"
 			if err := n.WriteFile("/etc/systemd/system/quorate-"+unit+".service.d/override.conf", 0o644, drop); err != nil {
@@ -129,8 +131,8 @@ func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	for _, n := range c.members() {
-		// Let all users access the lab's fence device. A real device on the network would
-		// need no root privileges either.
+		// Make the lab's fence device accessible to all users. This is realistic, because a fence
+		// device on the network can be used without root privileges.
 		if err := n.WriteFile("/etc/systemd/system/quorate-crmd.service.d/lab.conf", 0o644, "[Service]\nReadWritePaths=/run/lab\n"); err != nil {
 			t.Fatal(err)
 		}

@@ -202,7 +202,7 @@ func (b *bareCluster) nodesExcept(not *bare.Node) []*bare.Node {
 	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
 }
 
-func TestRootlessClusterSurvivesTheLossOfANode(t *testing.T) {
+func TestRootlessClusterSurvivesNodeLoss(t *testing.T) {
 	b := startBare(t)
 	active := b.startSite()
 	lab.Until(t, settleTimeout, "crm_mon shows the site on the serving node", func() error {

@@ -131,8 +131,8 @@ func TestSBDSharesTheQuorumDisk(t *testing.T) {
 	c.awaitVotes(3, c.members()...)
 }
 
-// newDebianSBDCluster returns a cluster that uses Debian's sbd. It keeps the default sbd settings
-// unless they would affect the host.
+// newDebianSBDCluster returns a cluster that uses Debian's sbd. It overrides only those sbd
+// settings whose defaults would affect the host.
 func newDebianSBDCluster(t *testing.T) sbdCluster {
 	t.Helper()
 	needSBDPackages(t)
@@ -179,8 +179,9 @@ func (c sbdCluster) sameListings() {
 	}
 }
 
-// This test checks that Quorate's SBD works with Debian's sbd. Each fence agent must be able to
-// fence a node, whether sbd or lrmd watches that node's slot. Quorate formats the disk.
+// This test checks that Quorate's SBD implementation interoperates with Debian's sbd, on a disk
+// that Quorate has formatted. It tries each SBD fence agent against two nodes. On one node,
+// Debian's sbd watches the disk. On the other, lrmd does.
 func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 	c := newDebianSBDCluster(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
@@ -213,8 +214,8 @@ func needSBDPackages(t *testing.T) {
 	}
 }
 
-// A frozen file system simulates a disk that has lost all its paths. As on such a disk, a
-// write blocks and cannot be interrupted.
+// The test freezes a file system to simulate a disk that has lost all its paths. In both
+// situations, a write blocks and cannot be interrupted.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test causes 4,800 probes. Each result is a CIB write that all sixteen nodes apply, on a single machine.
+// This test starts 300 resources on sixteen nodes that share one machine. That takes 4,800 probes,
+// and every node has to apply each probe result to its CIB.
 func TestFiguresOfSixteenNodes(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
 		t.Skip("set E2E_FIGURES=1 to run this measurement")

@@ -66,8 +66,8 @@ func (p shellSession) press(keys, pattern string) (screen string) {
 	return screen
 }
 
-// typeLine types a line and checks that the output matches all patterns. An error
-// message or a y/n question fails the test, unless a pattern matches it.
+// typeLine types a line and checks that the output matches all patterns. It also fails the test if
+// the output contains an error message or a y/n question that the patterns do not expect.
 func (p shellSession) typeLine(line string, patterns ...string) {
 	p.t.Helper()
 	_, answer, _ := strings.Cut(p.press(line+"\r", promptPattern), "\n")
@@ -109,10 +109,9 @@ func (p shellSession) runOn(node string, ids ...string) {
 	})
 }
 
-// TestTutorialWorksInInteractiveShell runs the two-node session that is common to crmsh
-// tutorials. The test differs from those tutorials in three ways. It uses other addresses,
-// a monitor interval of 1 s instead of 10 s, and a bind mount instead of NFS, which
-// containers cannot serve.
+// TestTutorialWorksInInteractiveShell runs the two-node example that most crmsh tutorials use, with
+// three changes. The IP addresses are different. The monitor interval is 1 s instead of 10 s. A
+// bind mount replaces NFS, because a container cannot be an NFS server.
 func TestTutorialWorksInInteractiveShell(t *testing.T) {
 	c := startedCluster(t, 2)
 	for _, n := range c.members() {
@@ -135,7 +134,9 @@ func TestTutorialWorksInInteractiveShell(t *testing.T) {
 }
 
 func (p shellSession) exploreCommands() {
-	p.typeLine("options wait yes") // wait after each command, so that the test can check that nothing else happens
+	// Make each command wait until the cluster is idle. The test can then check that a command had
+	// no further effects.
+	p.typeLine("options wait yes")
 	p.typeLine("crm status", "partition with quorum", "2 nodes configured", `Online: \[ node1 node2 \]`)
 	p.typeLine("ra")
 	p.typeLine("classes", "lsb", "ocf / .*heartbeat")
@@ -243,8 +244,8 @@ func (p shellSession) failWebServer() {
 	p.typeLine("op monitor interval=1s timeout=20s", "changes pending")
 	p.typeLine("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Rename the server's PID file, so that the running server now belongs to the init script
-	// "squatter". The httpd service then appears stopped, but its port stays in use.
+	// Make httpd appear stopped while its port stays in use. To do that, hand the running server
+	// over to the init script "squatter" by renaming the PID file.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.typeLine("status", "Failed Resource Actions", "webserver.start.* on node1")

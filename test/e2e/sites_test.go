@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-func TestBoothMovesATicketFromALostSite(t *testing.T) {
+func TestBoothMovesTicketAwayFromLostSite(t *testing.T) {
 	needServers(t)
 	newUnconfiguredCluster(t).runManualPage("sites")
 }

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A busy machine may take seconds to restart messagingd. The peers must then wait for the token
-// timeout. If systemd does not restart the daemon at all, they must not wait for it.
-func TestPeersWaitForMessagingOnlyWhileItIsRestarted(t *testing.T) {
+// A busy machine may take seconds to restart messagingd. While a restart is pending, the peers must
+// tolerate the silence for up to the token timeout. If systemd is not going to restart the daemon,
+// the peers must remove the node without waiting.
+func TestPeersWaitForMessagingDaemonOnlyIfItWillRestart(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.configureNode(n, strings.Replace(lab.CorosyncConf(3), "totem {\n", "totem {\n\ttoken: 15000\n", 1))
@@ -24,7 +25,9 @@ func TestPeersWaitForMessagingOnlyWhileItIsRestarted(t *testing.T) {
 	c.awaitIdle()
 
 	c.overrideMessaging(active, "RestartSec=4s")
-	for range 2 { // the second restart depends on a socket that the daemon has inherited
+	// Kill the daemon twice. The second time covers a daemon that inherited its socket from the
+	// previous process.
+	for range 2 {
 		c.killDaemon(active, active, daemonName{"messagingd", true})
 	}
 	if r := c.Fence().Records(); len(r) != 0 {

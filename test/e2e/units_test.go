@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The customary service names pacemaker and corosync control the Quorate daemons, and systemctl waits for the
-// daemons.
+// The Quorate daemons can be started and stopped under the usual service names, pacemaker and
+// corosync. systemctl must not return before the daemons have started or stopped.
 func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -55,8 +55,9 @@ func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
 	c.awaitWebNode(settleTimeout)
 }
 
-// A stop that interrupts the start of a daemon is not a failure of any unit.
-func TestStopDuringStartLeavesNoFailedUnit(t *testing.T) {
+// If a service is stopped while one of its daemons is still starting, no systemd unit may end up in
+// the failed state.
+func TestUnitsDoNotFailWhenStoppedDuringStartup(t *testing.T) {
 	c := newCluster(t, 3)
 	n := c.members()[0]
 	for _, tc := range []struct{ daemon, start, stop string }{
@@ -67,7 +68,7 @@ func TestStopDuringStartLeavesNoFailedUnit(t *testing.T) {
 		{"quorate-crmd", "pacemaker", "corosync"},
 		{"quorate-crmd", "quorate.target", "pacemaker"},
 	} {
-		// The daemon's start waits for a unit that never finishes starting.
+		// Block the daemon's start by ordering it after a unit that never finishes starting.
 		c.run(n, "systemd-run", "--no-block", "--collect", "--unit=obstacle", "--service-type=oneshot",
 			"--property=Before="+tc.daemon+".service", "sleep", "infinity")
 		c.run(n, "systemctl", "start", "--no-block", tc.start)
@@ -131,16 +132,16 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// The test kills the DC's scheduler during shutdown. systemd does not restart the
-// scheduler while the controller is stopping. The DC must therefore hand over its role, or
-// no node could schedule the shutdown.
+// The test kills the DC's scheduler while the DC is shutting down. systemd does not restart the
+// scheduler at that point, so the DC cannot schedule its own shutdown. It must hand the DC role to
+// another node.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.otherNode(), noFencing)
 	n := c.dc()
 	c.run(n, "crm", "configure", "primitive", "slow", "ocf:pacemaker:Dummy", "params", "op_sleep=2")
 	c.run(n, "crm_resource", "--wait")
-	n.Signal("pengined", syscall.SIGSTOP) // The scheduler must not plan the shutdown before it is killed.
+	n.Signal("pengined", syscall.SIGSTOP) // Keep the scheduler from planning the shutdown before the test kills it.
 	c.run(n, "systemctl", "stop", "--no-block", "pacemaker")
 	c.awaitLine(n, "systemctl show -P ActiveState quorate-crmd", "deactivating")
 	n.Signal("pengined", syscall.SIGKILL)

@@ -73,7 +73,7 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 // Nodes of two releases must work in one cluster. A service keeps running while the nodes
 // are upgraded one by one and then downgraded again. After each step, every node writes to
 // the CIB, and all nodes must end up with the same CIB.
-func TestUpgradeNodeByNodeKeepsServiceRunning(t *testing.T) {
+func TestUpgradeKeepsServiceRunning(t *testing.T) {
 	for _, commit := range upgradeSources() {
 		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
 	}

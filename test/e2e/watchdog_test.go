@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The cluster has two nodes, an arbiter and no working fence device.
+// A node hangs in a cluster that has two nodes, a quorum server and no working fence device. The
+// node's watchdog must reset it, and the service must then move.
 func TestWatchdogFencesHungNode(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 2)
@@ -41,9 +42,9 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 	c.logMeasurement("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// The network drops all packets from one node. That node still believes for several token
-// timeouts that it has quorum. The other nodes must not start the web group while the
-// isolated node is still running the group.
+// The network drops all packets that one node sends. For several token timeouts, that node still
+// believes that it has quorum. The other nodes must not start the web group while it is still
+// running on that node.
 func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)

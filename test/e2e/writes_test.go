@@ -15,7 +15,7 @@ import (
 
 // Three nodes make 200 concurrent writes while one of the nodes is killed. Afterwards, every node must have every
 // acknowledged write.
-func TestAcknowledgedWritesSurviveTheLossOfANode(t *testing.T) {
+func TestAcknowledgedWritesSurviveNodeLoss(t *testing.T) {
 	for _, killDC := range []bool{true, false} {
 		t.Run(map[bool]string{true: "the DC dies", false: "another node dies"}[killDC], func(t *testing.T) {
 			c := startedCluster(t, 3)

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// tokenTimeout is an upper bound on the token timeout, which defaults to 900 ms for three
-	// nodes. The tests express the duration of a fault as a multiple of this constant.
+	// tokenTimeout is somewhat longer than the real token timeout, which defaults to 900 ms for
+	// three nodes. The tests express the duration of a fault as a multiple of this constant.
 	tokenTimeout = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.
@@ -282,9 +282,8 @@ func (c *cluster) checkRingUnchanged(since time.Time, nodes ...*node) {
 	}
 }
 
-// checkNobodyLeft checks that every membership view since the given time contained all the
-// nodes. The ring ID may still have changed, because a lost token leads to a new ring with
-// the same members.
+// checkNobodyLeft checks that no node has left the membership since the given time. It allows the
+// ring ID to change, because a lost token leads to a new ring with the same members.
 func (c *cluster) checkNobodyLeft(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	want := ids(nodes)

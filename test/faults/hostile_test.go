@@ -245,9 +245,9 @@ func TestN17RingSurvivesPacketFlood(t *testing.T) {
 	}
 }
 
-// A stateful firewall admits only packets of established connections. Each node uses one
-// port for both sending and listening. A node's first outgoing packet therefore opens its
-// firewall for packets from the peer.
+// The ring must work behind firewalls that admit only packets of established connections. It can,
+// because each node uses one port for both sending and listening. Once a node has sent a packet to
+// a peer, its firewall treats the peer's packets as replies.
 func TestN20RingWorksThroughStatefulFirewall(t *testing.T) {
 	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})

@@ -89,7 +89,9 @@ func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
-	n.setCgroupLimit(cpu, "cpu.shares", "1024") // skip the test unless the cgroup can confine the busy loops to this node
+	// This call skips the test if the node has no CPU cgroup. Without one, the busy loops would
+	// slow down all nodes.
+	n.setCgroupLimit(cpu, "cpu.shares", "1024")
 	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.cgroupPath(cpu), "cgroup.procs"))
 	loops.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, loops.Start())
@@ -204,7 +206,7 @@ func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
 			must(t, err)
 		}
 		sender := c.join(c.node(2), "group7")
-		for range 2000 { // ten members of this group, all on node1, never read these messages
+		for range 2000 { // the group has ten clients on node1, and none of them reads
 			must(t, sender.Multicast(t.Context(), make([]byte, 8<<10)))
 		}
 		c.awaitProgress(formLimit, c.nodes...)

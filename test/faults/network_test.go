@@ -74,9 +74,8 @@ func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	}
 }
 
-// checkStableRings checks that each node is on a stable ring, and that all members of each
-// ring can reach each other. It returns an error otherwise. A ring is stable once it has
-// lasted for the given duration.
+// checkStableRings returns an error unless every node is on a stable ring whose members can all
+// reach each other. A ring counts as stable once it has lasted for the given duration.
 func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
@@ -95,8 +94,8 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 	return nil
 }
 
-// stablePeriod is how long a ring must last to count as stable. A joining node waits 3 s before
-// it displaces a member, so this duration has to be longer than that.
+// stablePeriod is how long a ring must last to count as stable. It must exceed 3 s, because a node
+// outside the ring waits that long before it joins and forces a member out.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
 // checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set. It then
@@ -146,8 +145,8 @@ func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	for i, a := range pairs {
 		for _, b := range pairs[i:] {
 			t.Run(fmt.Sprint(a, b), func(t *testing.T) {
-				// Three nodes form three pairs, and at most two pairs are cut. The remaining pair
-				// can form a quorate ring.
+				// The test cuts at most two of the three connections between the nodes. Two nodes
+				// are therefore still connected, and they must form a quorate ring.
 				newCluster(t, options{nodes: 3}).checkOneWayCuts(map[[2]int]bool{a: true, b: true}, 2)
 			})
 		}

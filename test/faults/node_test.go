@@ -207,10 +207,9 @@ const (
 	memory  = "memory"
 )
 
-// cgroupPath returns the path of the node's cgroup for a cgroup controller. The
-// node's CPU and freezer cgroups are nested in those of the test process. That process
-// simulates the network, so the nodes must be throttled or frozen whenever the test
-// process is.
+// cgroupPath returns the path of the node's cgroup for one cgroup controller. The CPU and freezer
+// cgroups are nested inside those of the test process, which simulates the network. If the test
+// process is throttled or frozen, the nodes are too, so they do not see a network outage.
 func (n *node) cgroupPath(kind string) string {
 	within := ""
 	if kind != memory {

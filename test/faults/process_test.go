@@ -67,8 +67,8 @@ func TestP1KilledDaemonRejoins(t *testing.T) {
 }
 
 // checkAfterPause checks the cluster after node n was paused. The other nodes must have kept quorum
-// since the pause began. The last argument is the length of the pause divided by the token timeout.
-// If it is less than 1, no node may have left the ring.
+// throughout. If the pause was shorter than the token timeout, no node may have left the ring. The
+// last argument is the length of the pause, as a multiple of the token timeout.
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
@@ -150,7 +150,9 @@ func TestP5NewRingFormsAfterPowerLoss(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
 	n := c.node(1)
-	c.split([]*node{n}, c.others(n)) // a machine without power sends no ICMP errors
+	// Disconnect the node first. Otherwise its kernel would send ICMP errors, which a machine
+	// without power cannot do.
+	c.split([]*node{n}, c.others(n))
 	n.powerOff()
 	took := c.awaitRing(deathLimit+slack, c.others(n)...)
 	t.Log("the others formed a ring after ", took)

@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// This test checks the table in messaging-faults.md. Every test in the table must exist,
-// and every fault test in this package must be in the table. The tests that run by default
-// must be marked.
-func TestDocumentedFaultTableListsExistingTests(t *testing.T) {
+// This test checks the table in messaging-faults.md. Every test in the table must exist, and every
+// fault test in this package must be in the table. The table must also show which tests run by
+// default.
+func TestFaultTableInDocsMatchesTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-faults.md")
 	if err != nil {
 		t.Fatal(err)

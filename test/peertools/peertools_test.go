@@ -116,8 +116,8 @@ func (s stack) run(t *testing.T, table []step) []string {
 			if members > 0 && !strings.Contains(out.Stdout, fmt.Sprintf("Nodes:            %d", members)) || members == 0 && out.Code != 1 {
 				return errors.New(out.String())
 			}
-			// A link to a stopped node can briefly remain connected, so check the links
-			// too.
+			// Also wait for the link status, which can still say "connected" shortly after a node
+			// has stopped.
 			out = first.Exec(ctx, "corosync-cfgtool", "-s")
 			if members > 0 && strings.Count(out.Stdout, ":\tconnected\n") != members-1 {
 				return errors.New(out.String())

@@ -37,11 +37,11 @@ func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 	}
 }
 
-// hasLogs reports whether the release under test wrote a CIB change log and an executor journal
-// that this build can read. Only the first release did not.
+// hasLogs reports whether the release under test has a CIB change log and an executor journal in
+// testdata. That is true of every release except the first.
 func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
 
-func TestEveryTestdataDirectoryMatchesARelease(t *testing.T) {
+func TestEveryTestdataDirectoryBelongsToKnownRelease(t *testing.T) {
 	entries, err := os.ReadDir("testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -78,9 +78,9 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// The backup normally holds an older configuration, so the comparison is skipped. If
-			// the release wrote a change log, however, replaying the log on the backup must give
-			// the latest configuration.
+			// Compare the configuration only if it should be the latest one. It may be older if the
+			// backup file was loaded. But if the release wrote a change log, replaying that log
+			// must bring even the backup up to date.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))

@@ -101,7 +101,7 @@ func TestWriteState(t *testing.T) {
 	files["said/quorum"] = []byte(n.tool("corosync-quorumtool", "-s"))
 	stop()
 	files["ringid_1"] = n.read("var/lib/corosync/ringid_1")
-	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // The rest of the disk is reserved for other nodes.
+	files["qdisk"] = bytes.TrimRight(n.read("qdisk"), "\x00") // Drop the unused slots of other nodes.
 	for name, data := range files {
 		path := filepath.Join("testdata", commit, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {
@@ -110,8 +110,8 @@ func TestWriteState(t *testing.T) {
 	}
 }
 
-// cibWithLogOnlyChanges returns the CIB's files as a power loss would leave them right
-// after two writes. The change log contains both writes, and cib.xml contains neither.
+// cibWithLogOnlyChanges makes two CIB writes and returns the CIB's files as they are immediately
+// afterward. Both writes are in the change log but not yet in cib.xml, as after a power loss.
 func (n *node) cibWithLogOnlyChanges() map[string][]byte {
 	n.t.Helper()
 	const attempts = 10

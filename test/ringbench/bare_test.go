@@ -43,7 +43,7 @@ type stackKind struct {
 	quorum []string // command that prints the ring and quorum state
 	watch  string   // program that prints a line for each view
 	bench  string   // program that sends and counts messages
-	lone   string   // like the bench program, but for a single client in its own group
+	lone   string   // variant of the bench program that runs one client in its own group
 	env    []string
 	conf   func(text string) string // adapts the common configuration
 	server string
@@ -58,8 +58,9 @@ type bareNode struct {
 	watcher *watcher // nil if no client was started
 }
 
-// namespaces holds the Linux namespaces of one machine. A helper process keeps them alive. The
-// helper waits on a pipe from this program, so the namespaces disappear when this program exits.
+// The namespaces type holds the Linux namespaces of one machine. A helper process keeps them alive.
+// The helper exits when its pipe from this program closes, so the namespaces never outlive this
+// program.
 type namespaces struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer
@@ -256,7 +257,7 @@ func (m *bareNode) log() string {
 
 // memberStats holds the membership statistics of a node's daemon.
 type memberStats struct {
-	rings, gathers, lost int64  // counters since the daemon started
+	rings, gathers, lost int64  // counts of new rings, gather states and lost tokens since the daemon started
 	ring                 string // ID of the current ring
 }
 

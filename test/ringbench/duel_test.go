@@ -21,10 +21,10 @@ import (
 // stack.
 const turnLength = time.Second
 
-// BenchmarkDuel compares Quorate's throughput and latency with corosync's on a machine whose speed
-// varies. All rings stay up, and each is measured in turn, b.N times. The benchmark reports
-// Quorate's median results and its median ratio to corosync. Corosync is measured twice: with
-// default settings, and with aes256 and sha256.
+// BenchmarkDuel compares Quorate's throughput and latency with corosync's. To cancel out changes in
+// the machine's speed, it keeps all rings running and measures them in turn, b.N times each. It
+// reports Quorate's median results and the median ratio to corosync's results. Corosync is measured
+// both with default settings and with aes256 and sha256.
 //
 //	BENCH_PEER=… go test ./test/ringbench -run - -bench Duel -benchtime 7x
 func BenchmarkDuel(b *testing.B) {
@@ -105,9 +105,9 @@ func duel(b *testing.B, rings []*bareLab, mode string, size int) {
 	}
 }
 
-// modeUnderLoad is the benchmark mode that measures latency under load. One client sends small
-// messages one at a time, while all nodes send messages of the given size to another
-// group.
+// modeUnderLoad is the benchmark mode that measures latency under load. One client measures the
+// latency by sending small messages one at a time. Meanwhile, all nodes create the load by sending
+// messages to another group.
 const modeUnderLoad = "beside"
 
 // measureTurn measures one stack for the duration turnLength.

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TreeVariable is the environment variable that names another checkout of this project
-// for BenchmarkDuel to compare with.
+// TreeVariable is the environment variable that names a second checkout of this project. If it is
+// set, BenchmarkDuel also measures that checkout.
 const TreeVariable = "BENCH_TREE"
 
 // quorateStack builds Quorate's daemon and tools from this checkout.

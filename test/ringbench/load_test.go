@@ -38,14 +38,13 @@ type loadedRing struct {
 	missing  int // number of failed queries
 }
 
-// TestRingsUnderLoad checks that Quorate's ring changes no more often than corosync's when
-// the CPU is saturated and the daemons have no scheduling privileges.
+// TestRingsUnderLoad compares the stability of Quorate and corosync on a saturated CPU, with the
+// daemons at normal priority. Quorate must not have more ring changes than corosync.
 //
-// Each stack runs two three-node rings, one with default settings and one with a token
-// timeout of one second. The daemons and the busy loops run at the same priority in one
-// cgroup. The cgroup is limited to one CPU, and its weight is high enough for it to get
-// that whole CPU. The test compares the numbers of ring changes that the daemons
-// themselves counted.
+// Each stack runs two three-node rings, one with default settings and one with a token timeout of
+// one second. The daemons share one cgroup with the busy loops. That cgroup is limited to one CPU,
+// and has a high weight so that it gets the whole CPU. The ring changes are read from the daemons'
+// own counters.
 func TestRingsUnderLoad(t *testing.T) {
 	asked := os.Getenv(LoadVariable)
 	if asked == "" {

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// BenchmarkMembership measures the time from an event until the last client on the
-// remaining nodes learns of the new ring. It also measures the resource usage of idle
-// daemons. It runs with default settings and with a token timeout of one second.
-// $BENCH_PEER locates corosync, as for BenchmarkRing.
+// BenchmarkMembership measures how long a membership change takes. The time runs from an event,
+// such as the death of a node, until the clients on all remaining nodes know the new ring. The
+// benchmark also measures the resource usage of idle daemons. It runs with default settings and
+// with a token timeout of one second. $BENCH_PEER locates corosync, as for BenchmarkRing.
 //
 //	go test ./test/ringbench -run - -bench Membership -benchtime 5x
 //

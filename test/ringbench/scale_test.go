@@ -23,8 +23,8 @@ import (
 // sizes lists the ring sizes for BenchmarkScale.
 var sizes = []int{2, 3, 4, 6, 8, 12, 16, 24, 32}
 
-// HoldVariable is the environment variable that sets how long BenchmarkScale watches
-// the largest ring, such as 5m.
+// HoldVariable is the environment variable that sets how long the largest ring in BenchmarkScale
+// must stay unchanged. Its value is a duration such as 5m.
 const HoldVariable = "QUORATE_HOLD"
 
 // BenchmarkScale measures rings of 2 to 32 nodes. It reports the time from starting the
@@ -92,9 +92,9 @@ func (l *bareLab) counts(tb testing.TB) []memberStats {
 	return all
 }
 
-// measureStream sends messages from the first node for the given period. It returns
-// the benchmark result and the token rotation time. The rotation time is the lowest
-// average of any sampling interval.
+// measureStream sends messages from the first node for the given period. It returns the benchmark
+// result and the token rotation time. It averages the rotation time over each sampling interval and
+// returns the lowest of these averages.
 func (l *bareLab) measureStream(tb testing.TB, size int, period time.Duration) (runResult, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration

@@ -18,17 +18,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// An adversary drops chosen packets while a ring recovers from a disturbance, such as a
-// membership change. Packets are chosen by number, counting from the start of the
-// disturbance. A recovery uses so few packets that random loss would rarely hit them.
+// An adversary drops specific packets while a ring recovers from a disturbance, such as a
+// membership change. Random loss would rarely hit these packets, because a recovery needs so few. A
+// packet is identified by its number, counted from the start of the disturbance.
 type adversary struct {
 	disturb disturbance
 	lost    []int
 	late    time.Duration // delay the packets by this much; 0 drops them
 }
 
-// A disturbance is the event during which the adversary drops packets: the formation of
-// a ring, normal operation, or a membership change.
+// A disturbance is the situation in which a test drops packets. It is the formation of a ring,
+// normal operation or a membership change.
 type disturbance struct {
 	nodes int
 	what  string
@@ -149,7 +149,8 @@ func (a adversary) inject(c *cluster) {
 	}
 }
 
-// isDrained reports whether no messages are queued or retained.
+// isDrained reports whether all running nodes have empty send queues and keep no messages for
+// retransmission.
 func (c *cluster) isDrained() bool {
 	for _, n := range c.nodes {
 		if !n.host.Up() {
@@ -162,8 +163,8 @@ func (c *cluster) isDrained() bool {
 	return true
 }
 
-// tripleLossPercent returns the percentage of three-packet losses to test. Losses of one or two
-// packets are always tested in every combination.
+// tripleLossPercent returns what percentage of the combinations of three lost packets to test.
+// Combinations of one or two lost packets are not sampled this way.
 func tripleLossPercent(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -202,10 +203,10 @@ func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost 
 	return packets
 }
 
-// sweepFrom tests every way of losing packet i and up to two later packets. Losing a packet changes
-// the traffic that follows. Each further loss is therefore chosen from the packets of a run that
-// had only the earlier losses. Packets that are sent after the ring is stable are never dropped,
-// because their loss makes no difference.
+// sweepFrom tests the loss of packet i, alone and combined with up to two later packets. Each loss
+// changes the traffic that follows. The sweep therefore first runs with the earlier losses only,
+// and picks the next packet to lose from that run. It ignores packets that are sent once the ring
+// is stable, because losing them makes no difference.
 func (s *lossSweep) sweepFrom(i int) {
 	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
@@ -222,10 +223,10 @@ func (s *lossSweep) sweepFrom(i int) {
 	}
 }
 
-// TestRingRecoversFromEveryPacketLoss checks that a ring recovers no matter which packets
-// are lost between a disturbance and the return to a stable ring. It drops every single
-// packet, every pair and some triples. QUORATE_SIM_DEPTH=100 tests every triple. Single
-// packets and pairs are also tested with a delay instead of a loss.
+// TestRingRecoversFromEveryPacketLoss checks that a ring recovers from a disturbance, such as a
+// membership change, no matter which packets are lost during the recovery. It tries losing each
+// single packet, each pair of packets and some triples. QUORATE_SIM_DEPTH=100 tries all triples. It
+// also tries delaying single packets and pairs instead of dropping them.
 func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 	percent := tripleLossPercent(t)
 	step := int64(1)

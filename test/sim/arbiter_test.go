@@ -212,7 +212,7 @@ func (a *arbiter) isDecisive(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
 			if n.groups.votes.core.Result().WaitForAll {
-				return false // wait_for_all applies again after a loss of quorum
+				return false // after losing quorum, the node waits for all nodes whatever the device says
 			}
 		}
 	}
@@ -239,8 +239,8 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// The denied flag is set if the quorum device withheld its vote while a new ring was
-	// synchronizing.
+	// The denied flag records that the quorum device did not give this node its vote during the
+	// synchronization of a new ring.
 	denied                   bool
 	looking                  bool
 	alarm, patience, silence int // incremented to invalidate earlier timers
@@ -260,7 +260,7 @@ func (d *device) start(b *voteState) {
 	d.renewPeriodically()
 }
 
-// renewPeriodically renews the device's vote periodically, at half the device timeout.
+// renewPeriodically renews the quorum device's vote. The interval is half the device timeout.
 func (d *device) renewPeriodically() {
 	d.b.n.host.After(deviceTimeout/2, func() {
 		if d.vote != nil {
@@ -329,8 +329,9 @@ func (d *device) dial() {
 	})
 }
 
-// crash handles a crash of the node's daemon. Either the node's kernel closes the
-// connection, or the kernel dies too and the server gets no notice.
+// crash simulates what a node's crash does to its connection with the server. It picks one of two
+// cases at random. If only the daemon died, the kernel closes the connection. If the whole machine
+// died, the connection just goes silent.
 func (d *device) crash() {
 	if k := d.conn; k != nil {
 		if d.b.n.c.w.Rand().IntN(2) == 0 {

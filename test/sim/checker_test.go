@@ -19,18 +19,18 @@ type incarnationID struct {
 	incarnation int
 }
 
-// A stream identifies a sequence of messages from one sender that must stay in order. A
-// sender has several streams, because sync messages can overtake ordinary messages, and a
-// small message can overtake messages in other flows.
+// A stream is a sequence of one sender's messages that must be delivered in order. Each sender has
+// one stream for its sync messages and one for each flow of ordinary messages. Messages in
+// different streams may overtake each other.
 type stream struct {
 	from incarnationID
 	sync bool
 	flow uint64
 }
 
-// configRecord records what a node saw during one regular configuration. A transitional
-// configuration follows each regular one, and the messages delivered before and after
-// that point are stored separately.
+// configRecord records what a node saw during one regular ring configuration and the transitional
+// configuration that followed it. It keeps a separate list of delivered messages for each of the
+// two.
 type configRecord struct {
 	ring      messaging.RingID
 	number    int32
@@ -47,8 +47,10 @@ type configRecord struct {
 type history struct {
 	id      incarnationID
 	configs []*configRecord
-	seen    []int32           // for each message, the number of the ring that delivered it plus 1; 0 if undelivered
-	last    map[stream]uint64 // highest message count delivered per stream
+	// The seen slice is indexed by message. An entry is 0 if the message was not delivered, and
+	// otherwise 1 plus the number of the ring that delivered it.
+	seen    []int32
+	last    map[stream]uint64 // counter of the latest delivered message in each stream
 	crashed bool
 }
 
@@ -67,12 +69,13 @@ type checker struct {
 	incarnations map[incarnationID]*history
 	order        []incarnationID
 	rings        map[messaging.RingID][]messaging.NodeID // regular configurations by id
-	names        []messaging.RingID                      // ring IDs by the checker's ring number
+	names        []messaging.RingID                      // ring IDs, indexed by ring number
 	numbers      map[messaging.RingID]int32
 	ringSeq      map[messaging.NodeID]uint64 // each node's newest ring, across all its incarnations
 	// versions holds the protocol version of each ring.
 	versions map[messaging.RingID]protocol.Version
-	// holdSync is true if ordinary messages must wait for the synchronization.
+	// The holdSync flag is set if ordinary messages must not be delivered until a new ring has
+	// synchronized.
 	holdSync       bool
 	faults         []string
 	spans          *groupSyncChecker
@@ -87,7 +90,7 @@ type sentMessage struct {
 	sync bool
 	flow uint64
 	sum  uint32
-	ring int32 // number of the ring that delivered the message, plus 1
+	ring int32 // 1 plus the number of the ring that delivered the message; 0 if undelivered
 }
 
 // deliveryRule enumerates the rules that are checked on every delivery.
@@ -143,8 +146,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sentMessage{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// deliveredIn returns 0 if the node did not deliver message m. Otherwise it returns 1 plus the
-// number of the ring in which the node delivered the message.
+// deliveredIn returns the number of the ring in which the node delivered message m. The result is
+// offset by 1, so that 0 can mean that the node never delivered the message.
 func (h *history) deliveredIn(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
@@ -310,9 +313,8 @@ func (k *checker) finish() {
 	k.checkSelfDelivery()
 }
 
-// checkTransitionalMembers checks the transitional configuration that a node installed when it left
-// a ring. The members must be exactly the nodes that made the same move, from the same old ring to
-// the same new ring.
+// checkTransitionalMembers checks the members of a transitional configuration. When a node moves
+// from ring A to ring B, those members must be exactly the nodes that also moved from A to B.
 func (k *checker) checkTransitionalMembers(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.hasSuccessor(id, s) {
@@ -371,8 +373,9 @@ func (k *checker) hasSuccessor(id incarnationID, s *configRecord) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// checkSelfDelivery checks that a sender delivers its own messages. If any node delivered a
-// message, the sender must have delivered it before moving to the next configuration.
+// checkSelfDelivery checks that a sender delivers its own messages. If any node delivered a message
+// on a ring, and the sender went on to another ring, the sender must have delivered that message
+// too.
 func (k *checker) checkSelfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]

@@ -17,9 +17,9 @@ import (
 // oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWayCuts [][2]int
 
-// runUntilStable runs a ring with the real encryption and link layer, and blocks the
-// given one-way paths. It returns the resulting rings. It also counts the ring changes
-// from 60 s to 120 s after the fault.
+// runUntilStable forms a ring with the real encryption and link layer, blocks the one-way paths in
+// o, and runs for 120 s. It returns the resulting rings, and the number of ring changes in the last
+// 60 s.
 func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -128,7 +128,7 @@ func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 
 // Pausing one node must never split the other nodes into separate rings, either during the
 // pause or after it.
-func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
+func TestOtherNodesStayTogetherWhenOneIsPaused(t *testing.T) {
 	for _, timersFirst := range []bool{false, true} {
 		for seed := range uint64(30) {
 			c, _ := formEncryptedRing(t, seed, 3)

@@ -75,9 +75,10 @@ type node struct {
 	core        *totem.Core
 	incarnation int
 	disk        uint64 // persisted ring sequence
-	// tracked is the highest expected_votes value, as stored on disk.
+	// The tracked field simulates the file in which the node stores the highest expected_votes
+	// value that it has seen.
 	tracked  uint32
-	highest  uint32        // highest expected votes since the disk was last lost
+	highest  uint32        // highest expected_votes value seen; reset when the disk is lost
 	resuming bool          // the node is processing events queued during a pause
 	wall     time.Duration // offset of the node's wall clock
 	// diskFree is the time at which the last pending disk write completes.
@@ -223,11 +224,12 @@ func (n *node) submit(size int) bool {
 	return true
 }
 
-// flows is the number of flows that a node uses, including flow 0.
+// flows is the number of message flows that each node sends on, including flow 0. Messages in
+// different flows may overtake each other.
 const flows = 4
 
-// newMessage adds a header for the next message to a Submit event, and registers
-// the message with the checker.
+// newMessage turns a Submit event into the node's next test message. It prepends an identifying
+// header to the body and registers the message with the checker.
 func (n *node) newMessage(ev *totem.Submit) *totem.Submit {
 	n.count++
 	id := msgID{n.id, n.incarnation, n.count}
@@ -236,8 +238,8 @@ func (n *node) newMessage(ev *totem.Submit) *totem.Submit {
 	return ev
 }
 
-// maxActions limits the number of actions that one event may cause. It allows for a full
-// send window, a queue of deliveries and the retransmissions of a recovery.
+// maxActions limits the number of actions that one event may cause. The limit is large enough for a
+// full send window, a full delivery queue and the retransmissions of a ring recovery.
 const maxActions = 3 * 16384
 
 // step passes an event to the node's Totem state machine and executes the resulting
@@ -346,7 +348,8 @@ func (n *node) onRegularConfig(a *totem.ConfChange) []totem.Event {
 	return []totem.Event{n.newMessage(&totem.Submit{Sync: true, Body: filler(msgID{}, 20)})}
 }
 
-// deliver checks a delivered message. The last sync message ends the synchronization.
+// deliver passes a delivered message to the checker and the application. Once the sync messages of
+// all members have arrived, it returns the event that ends the ring's synchronization.
 func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	id, number, sync, ok := readBody(a.Body)
 	n.c.check.checkDelivery(n.history, a, id, number, sync, ok)

@@ -24,7 +24,7 @@ type groups struct {
 	core    *tape.Groups
 	votes   *voteState
 	next    uint64                          // the most recent client ID
-	clients map[uint64][]messaging.MemberID // each client's last member list
+	clients map[uint64][]messaging.MemberID // the latest member list that each client received
 	left    map[uint64]bool                 // clients that have asked to leave
 	table   map[messaging.MemberID]messaging.Reason
 }
@@ -84,7 +84,7 @@ func (g *groups) transitional(a *totem.ConfChange) {
 
 func (g *groups) regular(a *totem.ConfChange) []totem.Event {
 	round := g.core.Regular(a.Ring, a.Members)
-	out := g.act(round[:len(round)-1]) // the last action is this node's sync message
+	out := g.act(round[:len(round)-1]) // omit the last action, which sends the sync message
 	return append(out, g.act(g.votes.onRegularConfig(a))...)
 }
 
@@ -141,7 +141,7 @@ func mayCorrupt(ring messaging.RingID, id messaging.NodeID) bool {
 	return (ring.Seq/4+uint64(id))%5 == 0
 }
 
-// refuse excludes a member whose sync message is invalid, as the daemon does.
+// refuse handles an invalid sync message as the daemon does, by excluding the sender from the ring.
 func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	k, n := g.n.c.check, g.n
 	k.expect("only corrupt sync messages are refused", n.c.corruptUntil > 0 && mayCorrupt(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
@@ -211,8 +211,8 @@ func compareMembers(a, b messaging.MemberID) int {
 	return int(int64(a.Client) - int64(b.Client))
 }
 
-// groupSyncChecker checks that clients of a group saw the same messages whenever they
-// went through the same two consecutive membership views.
+// groupSyncChecker checks virtual synchrony for process groups. If two clients both go from view A
+// to view B, they must have received the same messages in between.
 type groupSyncChecker struct {
 	now  map[messaging.MemberID]*span
 	seen map[string]string // the messages seen between each pair of views
@@ -236,13 +236,13 @@ func (s *groupSyncChecker) add(n *node, client uint64, text string) {
 
 func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
 	id := messaging.MemberID{Node: n.id, Client: client}
-	// A view is identified by its ring and members. The same view can recur within one
-	// ring when a client joins and leaves again.
+	// Name the view after its ring and members. The name is not unique: if a client joins and
+	// leaves again, the same name occurs twice on one ring.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Include the joins and leaves in the map key, because the member list alone does not
-		// identify a view. When two nodes separate and merge again, both have the same member list.
-		// However, each node saw the other node leave and join.
+		// Add the joins and leaves to the key, because clients can reach the same member list in
+		// different ways. For example, two nodes separate and merge again. They end up with the
+		// same members, but each saw the other one leave and rejoin.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

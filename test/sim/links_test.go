@@ -19,7 +19,8 @@ type linkLayout struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// If this flag is set, each node starts without its last link and brings that link up later.
+	// If the late flag is set, each node starts with its highest-numbered link down and brings that
+	// link up later.
 	late bool
 }
 
@@ -63,8 +64,8 @@ func (b *linkLayout) String() string {
 func (b *linkLayout) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// Use the default limit, so that a node does not leave the ring just because a failed
-	// link lost some messages.
+	// Use the default FailToReceive limit. With a lower limit, a node could leave the ring just
+	// because a failed link lost some messages.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
@@ -92,7 +93,7 @@ type direction struct{ link, from, to int }
 
 func (w direction) back() direction { return direction{w.link, w.to, w.from} }
 
-// state records whether packets are being lost in one direction of a link.
+// A state records the packet loss in one direction of a link.
 type state struct {
 	loss  float64
 	since time.Duration // when the loss ended
@@ -132,7 +133,7 @@ func (w *multiNetwork) SetFaults(f sim.Faults) {
 	}
 }
 
-// Cut closes or opens one direction on all links.
+// Cut blocks or unblocks the traffic from one node to another, on all links.
 func (w *multiNetwork) Cut(from, to int, closed bool) {
 	for _, n := range w.links {
 		n.Cut(from, to, closed)
@@ -146,7 +147,7 @@ func (w *multiNetwork) Partition(side []int) {
 	}
 }
 
-// Heal opens all directions of all links.
+// Heal unblocks all traffic on all links.
 func (w *multiNetwork) Heal() {
 	for _, n := range w.links {
 		n.Heal()
@@ -181,9 +182,9 @@ func (w *multiNetwork) hasSpareLink(y direction) bool {
 	return false
 }
 
-// injectLoss makes some directions of a link lose packets for the duration d. It does
-// nothing if one of those directions is already lossy. If w.spare is set, it also refuses
-// to break the last working link between two nodes.
+// injectLoss makes the given one-way paths lose packets for the duration d. It does nothing if one
+// of the paths is already lossy. If w.spare is set, it also does nothing if two nodes would be left
+// without a working link.
 func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y direction) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.hasSpareLink(y) }) {
 		return
@@ -204,9 +205,9 @@ func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duratio
 	})
 }
 
-// directionsOn returns one-way paths on a link. Given no nodes, it returns all paths. Given one
-// node, it returns the paths to and from that node. Given two nodes, it returns the two
-// paths between them.
+// directionsOn returns the one-way paths on link l, optionally filtered by node. If both node
+// arguments are nil, it returns all paths. With one node, it returns the paths to and from that
+// node. With two nodes, it returns the two paths between them.
 func (w *multiNetwork) directionsOn(l int, node, peer *node) (out []direction) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
@@ -280,12 +281,12 @@ func (s *scenario) flapLink(c *cluster, ways []direction, times int, until time.
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// checkLinkFailover injects link faults into a ring of all nodes. It always leaves one
-// stable link between every two nodes, so the ring must not change.
+// checkLinkFailover checks that link faults cause no ring change as long as each pair of nodes
+// keeps one working link.
 func (s *scenario) checkLinkFailover(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)
-	for _, n := range c.nodes { // restore the scenario's timeouts, which were chosen to suit the link timeouts
+	for _, n := range c.nodes { // restore the original Totem timeouts, which match the link timeouts
 		n.step(&totem.Reconfigure{Config: s.cfg})
 	}
 	c.net.clearLinkFaults()

@@ -28,7 +28,8 @@ type mutant struct {
 type plan struct {
 	kind string // quorum options for all seeds, or "" for random ones
 	pkg  string // package whose tests must fail, or "" for this package
-	// This is the value of QUORATE_SIM_LINKS. The value "1" makes every seed use several links.
+	// The links field is the value for QUORATE_SIM_LINKS. If it is "1", the nodes have several
+	// links in every run.
 	links string
 }
 
@@ -71,7 +72,8 @@ const defaultTests = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 // diskVoteTest selects the simulation of nodes that share a quorum disk.
 const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
 
-// interruptionTest selects the test that interrupts changes of the quorum rule.
+// interruptionTest is the -run pattern for the test that interrupts a cluster while it changes its
+// quorum rule.
 const interruptionTest = "^TestInterruptedChangesNeverLeaveTwoQuorums$"
 
 var mutants = []mutant{

@@ -29,17 +29,18 @@ type options struct {
 	tie       qnet.TieBreaker
 	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// static is set if quorum depends only on fixed vote counts. Any two quorate
-	// memberships in the run must then share a node.
+	// The static flag is set if vote counts are fixed and nothing else affects quorum. In such a
+	// run, any two quorate memberships must have a node in common.
 	static bool
-	// mayBreak is true if the documentation allows two quorate partitions in this run. That is the
-	// case with two_node, with master_wins, and with last_man_standing unless wait_for_all is set.
-	// It is also the case after an administrator has lowered the expected votes.
+	// The mayBreak flag is set if this run may have two quorate partitions, according to the
+	// documentation. That applies to two_node, to master_wins, and to last_man_standing without
+	// wait_for_all. It also applies after an administrator has lowered the expected votes.
 	mayBreak bool
 }
 
 // maxDriftWithLease is the maximum clock drift in runs that use a quorum lease, in parts per
-// million. Two clocks then differ by less than 1/64, which is the lease's safety margin.
+// million. It keeps the rates of any two clocks within 1/64 of each other, which is the lease's
+// safety margin.
 const maxDriftWithLease = 7000
 
 // optionKinds lists the quorum configurations that seeds choose from.
@@ -148,9 +149,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// lowerExpectedVotes configures one expected vote too few if the number of nodes is odd. That is
-// safe because the majority stays the same: for example, it is 3 for both 4 and 5 votes. The
-// expected votes grow to the number of nodes once all nodes are present.
+// lowerExpectedVotes sets the expected votes to one less than the number of nodes, if that number
+// is odd. This is safe because the majority does not change. For example, the majority of both 4
+// and 5 votes is 3. The cluster raises the expected votes again once all nodes have joined.
 func (o *options) lowerExpectedVotes(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -192,8 +193,7 @@ func (o *options) configFor(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// tieBreakerOf returns the tie breaker node. The parameter lists the members of the last quorate
-// ring.
+// tieBreakerOf returns the node that breaks ties, given the members of the last quorate ring.
 func (o *options) tieBreakerOf(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

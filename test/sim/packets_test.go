@@ -199,9 +199,9 @@ func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// Usually keep the header intact, and often set the ring ID to that of the
-				// receiver, so that the receiver goes on to process the rest of the
-				// packet.
+				// Try to get the packet past the receiver's header checks, so that the rest of it
+				// is processed too. The mutation usually leaves the header intact, and half of the
+				// packets also get the receiver's ring ID.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {

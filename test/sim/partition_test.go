@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// partitionRounds is how many times a run partitions the network if quorum depends on earlier
+// partitionRounds is the number of successive partitions in a run whose quorum depends on earlier
 // memberships.
 const partitionRounds = 3
 
@@ -22,8 +22,9 @@ func (s *scenario) runPartitions(c *cluster) {
 		rounds = partitionRounds
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// Isolate all nodes briefly, so that the next rings form only by merging. A node must then
-		// wait for the leases of absent nodes even though its latest ring change lost no member.
+		// Isolate every node briefly, so that the next rings form by merging. This covers a special
+		// case of the quorum lease: a node must wait for the leases of absent nodes to expire, even
+		// if its latest ring change only added members.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i

@@ -15,8 +15,8 @@ import (
 type quorumChecker struct {
 	c *cluster
 	o *options
-	// outcomes holds, for each ring, the successive results of counting the votes. One result is
-	// added when the ring has synchronized, and another after each change of votes.
+	// The outcomes map lists the results of each ring's vote counts, in order. The first count
+	// happens when the ring has synchronized, and another follows each change of votes.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
@@ -91,8 +91,8 @@ func (k *quorumChecker) checkDeviceWait(b *voteState, members []messaging.NodeID
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// checkCountsAgree checks that all nodes of a ring have the same vote count at the same
-// point in the message order.
+// checkCountsAgree checks that all nodes of a ring agree on quorum and on the expected votes. It
+// compares the nodes after the same number of vote changes.
 func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
@@ -100,7 +100,7 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 		k.c.check.expect("expected votes are kept", r.ExpectedVotes >= k.o.cfg.ExpectedVotes, "node %d expects %d votes on ring %v, %d are configured", b.n.id, r.ExpectedVotes, b.ring, k.o.cfg.ExpectedVotes)
 	}
 	if b.moving || k.o.cfg.Device.Name != "" {
-		return // each node receives the device's vote separately
+		return // the nodes may differ: each leaves the ring and gets the device's vote at its own time
 	}
 	now := outcome{r.Quorate, r.ExpectedVotes}
 	list := k.outcomes[b.ring]
@@ -111,10 +111,12 @@ func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// checkTie checks a ring that has exactly half of the nodes. The ring must be quorate if and only
-// if it contains the tie breaker node of the latest quorum rule, and also the tie breaker node of
-// any unfinished proposal. There are two exceptions. The ring must not be quorate if a member has
-// restarted, and it need not be quorate while wait_for_all applies.
+// checkTie checks the quorum decision of a ring that has exactly half of the nodes. Such a ring
+// must be quorate if and only if it contains the current tie breaker node. If a change of the tie
+// breaker is in progress, the ring must contain both the old and the new one.
+//
+// There are two exceptions. The ring must not be quorate if a member has restarted and may have
+// forgotten the tie breaker. While wait_for_all applies, the ring is allowed to be inquorate.
 func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPayload) {
 	m, informed, waits := b.core.Info().Memory, true, false
 	for _, id := range b.members {
@@ -126,9 +128,9 @@ func (k *quorumChecker) checkTie(b *voteState, words map[messaging.NodeID]syncPa
 	k.c.check.expect("auto_tie_breaker", quorate == wins || waits && !quorate, "node %d: quorate=%v on ring %v of %v with %+v", b.n.id, quorate, b.ring, b.members, m)
 }
 
-// checkDownscale checks allow_downscale after members have left a ring cleanly. The node must plan
-// to lower the expected votes only if the ring was quorate and the expected votes exceed the
-// configured value.
+// checkDownscale checks the allow_downscale option after members have left a ring cleanly. If the
+// ring was quorate and expected more votes than are configured, the node must plan to lower the
+// expected votes. In any other case, it must not.
 func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
 	isMember := func(id messaging.NodeID) bool { return slices.Contains(b.members, id) }
 	if !k.o.cfg.AllowDownscale || !slices.ContainsFunc(clean, isMember) || k.votesChanged {
@@ -136,7 +138,7 @@ func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, b
 	}
 	want := uint32(0)
 	if before.Quorate && before.ExpectedVotes > k.o.cfg.ExpectedVotes {
-		want = k.o.cfg.ExpectedVotes // the cluster has at most one node more than that
+		want = k.o.cfg.ExpectedVotes // the simulation has at most one node beyond the configured votes
 	}
 	got := b.core.Info().Memory.Target
 	k.c.check.expect("allow_downscale", got == want, "node %d wants %d expected votes after %v left, has %d: want %d", b.n.id, got, clean, before.ExpectedVotes, want)
@@ -163,9 +165,9 @@ func (k *quorumChecker) checkQuorumKept(b *voteState, before bool, format string
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// checkQuorateViews is called whenever a node may have become quorate. It checks that two
-// quorate nodes never have disjoint memberships. With a quorum lease, the rule is
-// stricter: every quorate node must be in this node's membership.
+// checkQuorateViews checks that two quorate nodes never have disjoint memberships. If the run uses
+// a quorum lease, the check is stricter: this node's membership must contain every quorate node.
+// The simulation calls this method whenever a node may have become quorate.
 func (k *quorumChecker) checkQuorateViews(b *voteState) {
 	if b.core.Result().Quorate {
 		b.ever = b.ring
@@ -193,8 +195,8 @@ func (k *quorumChecker) checkQuorateViews(b *voteState) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// This node may still be on an older ring than the other node. That is allowed
-			// if this node is a member of the newer ring.
+			// The other node may already be on a newer ring that this node has not installed yet.
+			// That is allowed if the newer ring includes this node.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
@@ -219,8 +221,8 @@ func (k *quorumChecker) checkNewQuorateRing(b *voteState) {
 	}
 }
 
-// isSuperseded reports whether a node's membership view is out of date. That is
-// the case once a later quorate ring contains any member of the view.
+// isSuperseded reports whether a node's membership view is out of date. A view is out of date once
+// any of its members belongs to a later quorate ring.
 func (k *quorumChecker) isSuperseded(v *voteState) bool {
 	for _, ring := range k.order {
 		if ring.Seq > v.ring.Seq && !areDisjoint(k.quorate[ring], v.members) {

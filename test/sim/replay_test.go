@@ -94,9 +94,9 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 	}
 }
 
-// The replay must detect even a single difference between a state machine and its
-// recording. The difference may show in the next output, or in the state at the end of the
-// recording segment.
+// This test alters one state machine during a replay, and the replay must report a difference from
+// the recording. It may notice the difference at the next output, or when it compares the state at
+// the end of the recorded segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){

@@ -29,14 +29,14 @@ type scenario struct {
 	evidence time.Duration // how long a peer is silent before it is reported down; 0 means never
 	link     link.Config   // settings of the real link layer, if it is enabled
 	cabling  *linkLayout   // nil if the nodes have only one link
-	// If directed is set, the simulated link layer detects failures in each direction
+	// If the directed flag is set, the simulated link layer detects failures in each direction
 	// separately.
 	directed bool
 	// options holds the quorum options. They apply only if process groups are enabled.
 	options *options
 	// timersFirst makes a resumed node handle its timers before its packets.
 	timersFirst bool
-	// These flags have the same meaning as in the cluster type.
+	// These flags enable process groups, encryption and recording on each node.
 	grouped, sealed, record bool
 	burst                   bool
 	digests                 bool          // keep the digest of each step
@@ -265,8 +265,8 @@ func (c *cluster) failed() bool {
 	return len(c.check.faults) > 0
 }
 
-// heartbeatAllowance returns an upper bound on the number of events that the link layer
-// has caused so far. They need a separate allowance because that layer never goes idle.
+// heartbeatAllowance returns how many extra events to allow for the link layer's heartbeats so far.
+// Heartbeats never stop, so a fixed limit on events would eventually be exceeded.
 func (c *cluster) heartbeatAllowance() uint64 {
 	if !c.sealed {
 		return 0
@@ -393,7 +393,7 @@ func (s *scenario) healAndCheck(c *cluster) {
 		}
 	}
 	for before := -1; before < c.packetsSent(); {
-		before = c.packetsSent() // sending is slow with a small window, so keep waiting while there is progress
+		before = c.packetsSent() // keep waiting while packets are sent; a small window makes that slow
 		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.isIdle() }) {
 			break
 		}
@@ -414,9 +414,9 @@ func (s *scenario) healAndCheck(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// settleTimeout returns how long the nodes may take to form one ring after the faults end. It
-// includes the longest backoff, measured on a slow clock. It also includes several attempts to form
-// the ring, because some packets are still lost.
+// settleTimeout returns how long the nodes may take to form one ring after the faults end. The time
+// covers the longest backoff on the slowest clock. It also covers several attempts to form the
+// ring, because some packet loss continues.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge

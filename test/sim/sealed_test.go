@@ -135,7 +135,7 @@ func (w *sealedWire) hello(l int, to messaging.NodeID) {
 // receive handles an arbitrary packet from the network.
 func (w *sealedWire) receive(l int, packet []byte) {
 	if l >= w.open {
-		return // there is no socket yet
+		return // the link is not up yet
 	}
 	o, err := w.guard.Open(nil, w.n.host.Now(), netip.Addr{}, packet)
 	if err != nil {

@@ -37,7 +37,7 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 
 // Every test, script, rule, fault and mutant named in docs/design/messaging-checks.md
 // must exist.
-func TestDocumentedInvariantTableListsExistingTests(t *testing.T) {
+func TestInvariantTableInDocsNamesExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
 		t.Fatal(err)
@@ -51,9 +51,9 @@ func TestDocumentedInvariantTableListsExistingTests(t *testing.T) {
 		kind := ""
 		for i, part := range strings.Split(line, "`") {
 			if i%2 == 0 {
-				// The nearest keyword before a name, such as "rule" or "mutant",
-				// determines what kind of name it is. One keyword can apply to a whole
-				// list of names.
+				// Determine what kind of name comes next from the last keyword before it, such as
+				// "rule" or "mutant". The keyword applies to all following names until another
+				// keyword appears.
 				last := -1
 				for _, k := range []string{"rule", "mutant", "fault ", "script"} {
 					if at := strings.LastIndex(part, k); at > last {

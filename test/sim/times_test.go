@@ -45,7 +45,7 @@ func finishChecks(t *testing.T, c *cluster) {
 	}
 }
 
-func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
+func TestFreshNodesFormOneRingWithin500ms(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
 		c, took := formRing(t, seed, 3, 300*time.Millisecond)
@@ -71,7 +71,7 @@ func survivorsHaveRing(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
+func TestReportOfFailedLinkAvoidsConsensusTimeout(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
@@ -98,7 +98,7 @@ func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
 	t.Logf("with a link timeout of 800 to 900 ms, the new ring formed at most %v after the node died", worst)
 }
 
-func TestRingFormsPromptlyAfterLateLinkDownReport(t *testing.T) {
+func TestRingFormsPromptlyWhenLinkFailureIsReportedLate(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formRing(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+time.Second, nil)
@@ -123,7 +123,7 @@ func TestRingFormsPromptlyAfterLateLinkDownReport(t *testing.T) {
 	}
 }
 
-func TestTimeoutsDetectCrashWithoutLinkDownReport(t *testing.T) {
+func TestTimeoutsDetectCrashIfLinkFailureIsNotReported(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(20) {
 		c, _ := formRing(t, seed, 3, 0)
@@ -192,7 +192,7 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 
 // The first JOIN is lost because the links are not up yet. When they come up, the nodes
 // must form one ring immediately, without forming single-node rings first.
-func TestNoSingleNodeRingFormsWhenLinksComeUpLate(t *testing.T) {
+func TestNodesFormOneRingDirectlyWhenLinksComeUpLate(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})
@@ -258,7 +258,7 @@ func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
 }
 
 // The test forms large rings on a network that loses one packet in a thousand.
-func TestManyNodesFormARing(t *testing.T) {
+func TestManyNodesFormOneRing(t *testing.T) {
 	for _, nodes := range []int{32, 64, 128} {
 		if testing.Short() && nodes > 32 {
 			continue

@@ -28,20 +28,20 @@ type voteState struct {
 	window  int // generation of the last_man_standing timer
 
 	tokens  uint64
-	lost    bool          // some members left without announcing it
+	lost    bool          // some members disappeared without a clean leave
 	after   time.Duration // earliest time to act on the new ring
 	holding bool          // the sync message is being held back
 
 	// State used by the checker.
 	ring        messaging.RingID // ring of the last view
 	members     []messaging.NodeID
-	ops         int              // number of ordered vote operations since the last view
+	ops         int              // number of vote changes delivered since the last view
 	ever        messaging.RingID // the last quorate ring since the node started
-	tracked     uint32           // highest expected votes from before the node's latest start
+	tracked     uint32           // highest expected votes that the node saw before it restarted
 	moving      bool             // the transitional configuration has been delivered
 	wasQuorate  bool             // whether the node was quorate at the last check
 	quorateRing messaging.RingID
-	windowRing  messaging.RingID // the last ring in which the last_man_standing window ended
+	windowRing  messaging.RingID // the ring on which the last_man_standing timer last expired
 }
 
 // An operation is a change to the votes, which is multicast in total order.
@@ -124,7 +124,7 @@ func (b *voteState) pump() {
 	})
 }
 
-// renewLease renews the lease when the ring has accepted a token.
+// renewLease renews the quorum lease if this node has received a token since the last call.
 func (b *voteState) renewLease() {
 	if !b.lease.On() {
 		return
@@ -183,8 +183,8 @@ func (b *voteState) releaseSync() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// runGroupActions executes actions of the process group layer. Use it only when no ring
-// event is being handled.
+// runGroupActions executes actions of the process group layer and passes the resulting events to
+// Totem. It must not be called while a Totem event is being handled.
 func (b *voteState) runGroupActions(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)

@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// checkFewDiskWrites checks that a node rarely writes its ring number to disk. A write is
-// expected when this node or another node starts, but not for every new ring.
+// checkFewDiskWrites checks that a node does not write its ring number to disk for every new ring.
+// It allows about one write for each start of any node.
 func (n *node) checkFewDiskWrites() {
 	starts := 0
 	for _, o := range n.c.nodes {

@@ -19,8 +19,8 @@ func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func
 	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
 	dog.Inherit()
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End, Close: dog.Close}
-	// Report startup progress through env.Stopping. Despite its name, that method also extends
-	// systemd's start timeout.
+	// Report the progress of the start through env.Stopping. That method is named for shutdown, but
+	// it can extend systemd's start timeout as well.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())

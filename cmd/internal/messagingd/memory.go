@@ -16,12 +16,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// gcPercent is the garbage collection target if GOGC is not set. It lets the heap grow
-// more than the default does, but the extra memory is released when the daemon is idle.
+// gcPercent is the garbage collection target if GOGC is not set. It is higher than Go's default, so
+// the heap grows larger under load. The daemon releases the extra memory once it is idle.
 const gcPercent = 200
 
-// Unused heap memory is returned to the operating system under two conditions: no garbage
-// collection has run for releaseInterval, and at least minRelease bytes are unused.
+// The daemon returns unused heap memory to the operating system when both of these are true: no
+// garbage collection has run for releaseInterval, and at least minRelease bytes are unused.
 const (
 	releaseInterval = 4 * time.Second
 	minRelease      = 8 << 20

@@ -76,8 +76,8 @@ func (t *trial) mutatedState(keep []bool) (*etree.Element, []mutate.Change) {
 	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.maxChanges, t.now, keep) //nolint:gosec // the round number is small
 }
 
-// roundBits is how far the round number is shifted left before it is combined with the seed. Each
-// round thus gets its own seed.
+// roundBits is used to derive a separate seed for each round. The round number is shifted left by
+// this many bits and combined with the original seed.
 const roundBits = 40
 
 // runSeed compares the two programs on the states generated from one seed. Each round starts from

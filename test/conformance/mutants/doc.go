@@ -3,11 +3,12 @@
 
 // Package mutants compares the results of our scheduler with those of Pacemaker's crm_simulate.
 //
-// TestMutations modifies the states of the conformance corpus at random (see package mutate) and
-// runs both programs on them. It needs the crm_simulate of the Pacemaker version that the corpus
-// comes from. No part of that program is included in this project.
+// TestMutatedCIBsMatchPacemaker modifies the states of the conformance corpus at random (see
+// package mutate) and runs both programs on them. It needs the crm_simulate of the Pacemaker
+// version that the corpus comes from. No part of that program is included in this project.
 //
-//	QUORATE_REAL_SIMULATE=/path/to/crm_simulate QUORATE_MUTATIONS=20000 go test ./test/conformance/mutants -run TestMutations -v
+//	QUORATE_REAL_SIMULATE=/path/to/crm_simulate QUORATE_MUTATIONS=20000 \
+//		go test ./test/conformance/mutants -run TestMutatedCIBsMatchPacemaker -v
 //
 // These environment variables control the test:
 //   - QUORATE_FIRST_SEED: the first seed (default 1).

@@ -53,7 +53,7 @@ type base struct {
 	now  time.Time
 }
 
-func TestMutations(t *testing.T) {
+func TestMutatedCIBsMatchPacemaker(t *testing.T) {
 	real := os.Getenv("QUORATE_REAL_SIMULATE")
 	if real == "" {
 		t.Skip("QUORATE_REAL_SIMULATE is not set to the path of Pacemaker's crm_simulate")

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// selfComparison sets up a comparison that needs no Pacemaker. The given function replaces
-// Pacemaker's crm_simulate, and the only cluster state is the test CIB of package mutate.
+// selfComparison returns a comparison that works without Pacemaker, for testing the comparison
+// itself. The given function stands in for Pacemaker's crm_simulate. The only input is the test CIB
+// of package mutate.
 func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")

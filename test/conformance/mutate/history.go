@@ -93,8 +93,8 @@ var historyKinds = []Kind{
 		return document.ID(op) + " " + name
 	}},
 	{"result-interval", func(s *state) string {
-		// Make the history show a recurring operation that the configuration does not have, by
-		// using a different interval.
+		// Change the interval of a recorded operation. The history then has a recurring operation
+		// that is not in the configuration.
 		op := pick(s, s.results())
 		if op == nil || document.Get(op, "interval") == "0" {
 			return ""

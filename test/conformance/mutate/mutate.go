@@ -43,9 +43,11 @@ type Change struct {
 
 func (c Change) String() string { return c.Kind + " " + c.What }
 
-// Mutate makes between one and maxSteps changes to a CIB. The seed determines the changes, and
-// timestamps are relative to the given time. To minimize a failing case, pass a mask as the last
-// argument: change number i is then applied only if keep[i] is true.
+// Mutate makes at least one and at most maxSteps changes to a CIB. The seed determines the changes.
+// Generated timestamps are relative to the given time.
+//
+// The last argument is an optional mask for minimizing a failing case. If it is not nil, change i
+// is applied only if keep[i] is true.
 func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep []bool) []Change {
 	first := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // repeatable on purpose
 	kinds := Kinds()

@@ -31,8 +31,7 @@ func parse(t *testing.T) *etree.Element {
 	return root
 }
 
-// maxSeeds is the number of seeds after which the test gives up on a mutation that has never
-// changed the CIB.
+// maxSeeds limits how many seeds the test tries while it waits for a mutation to change the CIB.
 const maxSeeds = 200
 
 // Each kind of change is tested with at least this number of seeds.

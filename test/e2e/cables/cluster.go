@@ -26,7 +26,7 @@ type Options struct {
 	Interface map[int]string
 	// System holds the lines of the system section of corosync.conf.
 	System string
-	// The daemon runs under this wrapper command, such as setpriv, if one is given.
+	// The Under field is an optional wrapper command, such as setpriv, that runs the daemon.
 	Under []string
 	// NoList omits the nodelist and sets bindnetaddr instead, for use with transport udp.
 	NoList bool
@@ -196,8 +196,8 @@ func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU sets the MTU of the node's interface on a link. The node's kernel reports this limit to
-// senders, whereas a packet filter drops large packets silently.
+// MTU sets the MTU of the node's interface on a link. A program on the node then gets an error if
+// it sends a larger packet. To drop large packets silently instead, use a [LargerThan] rule.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
 // table is the name of the nftables table that holds a node's rules.

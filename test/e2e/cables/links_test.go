@@ -14,8 +14,9 @@ import (
 // link modes and both IP versions.
 func isLongRun() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
 
-// Each transport must support a ring over IPv4 and IPv6. Large messages are delivered, and a node leaves the ring
-// when its cable is unplugged and rejoins when it is plugged in again.
+// A ring must form on each transport, over both IPv4 and IPv6, and must deliver large messages. A
+// node must leave the ring when its cable is unplugged, and rejoin when the cable is plugged in
+// again.
 func TestRingFormsOnEveryTransport(t *testing.T) {
 	for name, opt := range map[string]Options{
 		"knet ipv4":            {Links: 1},
@@ -51,9 +52,9 @@ func TestRingFormsOnEveryTransport(t *testing.T) {
 	}
 }
 
-// With two links, messages must keep flowing and the membership must not change while one
-// link is down or lossy. The same must hold if each link fails between a different pair of
-// nodes.
+// The cluster has two links. While one link is down or lossy, messages must keep flowing and the
+// membership must not change. The same applies if one pair of nodes loses the first link and
+// another pair loses the second.
 func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !isLongRun() {

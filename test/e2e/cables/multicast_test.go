@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// The network stops forwarding multicast to node 3, as a switch with IGMP snooping does
-// when there is no querier. Messages must keep flowing without a membership change. The
-// other nodes must report that multicast does not reach node 3, and node 3 must be able to
+// The network stops forwarding multicast to node 3. (A real switch does this if it uses IGMP
+// snooping and the network has no querier.) Messages must keep flowing without a membership change.
+// The other nodes must report that multicast does not reach node 3, and node 3 must be able to
 // rejoin after a restart.
 func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
 	c := startCluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})

@@ -19,8 +19,9 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 	})
 }
 
-// The path MTU to a node shrinks in several ways: a switch without jumbo frames, a tunnel, a black hole and a
-// smaller MTU on the local interface. Large messages must keep flowing without a membership change.
+// This test lowers the path MTU to a node in four ways. It simulates a switch without jumbo frames,
+// a tunnel and an MTU black hole, and it lowers the MTU of the local interface. Each time, large
+// messages must keep flowing without a membership change.
 func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 	if !isLongRun() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
@@ -65,7 +66,8 @@ func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 	}
 }
 
-// With an MTU black hole on the path, no message size near the MTU may stall the ring.
+// The network silently drops packets above a certain size. The test sends messages of many sizes
+// around that limit, and none of them may stall the ring.
 func TestRingDeliversAllMessageSizesNearMTU(t *testing.T) {
 	c := startCluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]

@@ -17,9 +17,8 @@ import (
 )
 
 func powerCut(b *tab) {
-	// A saved scheduler input shows the cluster as it was before the scheduler ran.
-	// Trigger one more scheduler run, so that the latest input shows the resource "shop"
-	// running.
+	// The test needs a saved scheduler input in which the resource "shop" is already running. Each
+	// input shows the state before the scheduler's actions, so trigger one more scheduler run.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	// Block the fence agent until the test has read the page, so that the result does not
@@ -35,7 +34,9 @@ func powerCut(b *tab) {
 	b.press("nav", "Fencing")
 	b.awaitText("#proof-3", `worked \d+ s ago`)
 	b.auditPage("fencing")
-	b.awaitNodes() // wait for node3; if it was the DC, no other node has the earlier scheduler inputs
+	// Wait until node3 is back. If node3 was the DC, it is the only node that has the earlier
+	// scheduler inputs.
+	b.awaitNodes()
 	b.press("nav", "History")
 	b.awaitText("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
 	b.focus("", "Moment")

@@ -93,7 +93,7 @@ func (c *Client) run() {
 		case <-c.quit:
 			return
 		case <-tick.C:
-			wg.Go(func() { _, _ = c.Get() }) // at most fetchTimeout/fetchPeriod requests run at once
+			wg.Go(func() { _, _ = c.Get() }) // the timeout limits concurrent requests to fetchTimeout/fetchPeriod
 		}
 	}
 }
@@ -149,9 +149,9 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns the gaps between responses that are longer than the given minimum. The time
-// before the first response is not an outage. However, if no response has arrived at all, the
-// client's whole run counts as one outage.
+// Outages returns the periods without a response that lasted longer than the given minimum. The
+// wait for the first response does not count as an outage. The exception is a client that has never
+// received a response: its whole run is one outage.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -29,8 +29,9 @@ func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
-	// Detach the loop device right away. The kernel defers the detach until the last user
-	// closes the device, so the device is freed no matter how the test ends.
+	// Request the detach of the loop device now, so that the device is freed no matter how the test
+	// ends. The device stays usable, because the kernel defers the detach until the last user
+	// closes it.
 	if out, err := exec.CommandContext(ctx, "losetup", "--detach", name).CombinedOutput(); err != nil {
 		device.Close()
 		return nil, fmt.Errorf("lab: %s: %w\n%s", name, err, out)

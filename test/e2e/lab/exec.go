@@ -111,7 +111,8 @@ func (n *Node) ReadFile(path string) (string, error) {
 	return string(b), err
 }
 
-// Processes returns the host PIDs of the node's processes with the given name. It omits their forked children.
+// Processes returns the host PIDs of the node's processes that have the given name. A forked child
+// with the same name as its parent is not listed.
 func (n *Node) Processes(name string) []int { return testkit.Instances(n.named(name), name) }
 
 func (n *Node) named(name string) []int {

@@ -56,15 +56,16 @@ func newFence(l *Lab) (*Fence, error) {
 	return f, nil
 }
 
-// Refuse sets whether the simulated power switch refuses power-off requests.
+// Refuse makes the simulated power switch reject power-off requests, or accept them again.
 func (f *Fence) Refuse(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.refuse = yes
 }
 
-// Lie sets whether the simulated power switch confirms a fencing request without powering the
-// node off. The fenced node then keeps running, as it would with fabric fencing.
+// Lie turns false confirmations on or off. While they are on, the simulated power switch confirms
+// fencing requests but does not power the node off. The node keeps running, as it would with fabric
+// fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -97,7 +98,8 @@ func (f *Fence) Records() []Fencing {
 	return slices.Clone(f.records)
 }
 
-// Hung returns how many power-off requests came from fence devices that are configured to hang.
+// Hung returns the number of power-off requests that were made through a fence device that hangs on
+// purpose.
 func (f *Fence) Hung() int { return len(f.hung()) }
 
 func (f *Fence) hung() []string {

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// layerDir returns the directory that every node overlays on the host's root. The
-// directory is a separate file system, because the lower layers of an overlay must not be
-// nested.
+// layerDir returns the directory that every node overlays on the host's root. This directory is on
+// its own file system. Otherwise it would be inside the host's root, and overlayfs rejects nested
+// lower layers.
 func (l *Lab) layerDir() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {

@@ -36,7 +36,7 @@ type Lab struct {
 	hub    *hub
 	nodes  []*Node
 	fence  *Fence
-	reaper io.Closer // closing it makes the reaper clean up and exit
+	reaper io.Closer // closing this makes the cleanup process remove the lab and exit
 }
 
 // Missing returns the reason why this machine cannot run a lab, or "" if it can.

@@ -85,7 +85,7 @@ func (n *Node) create(ctx context.Context) error {
 		return fmt.Errorf("lab: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(n.Root(), "usr/lib/sysusers.d/quorate.conf")); err != nil {
-		return n.disableJournalRateLimit() // the image holds another stack, which brings its own user accounts
+		return n.disableJournalRateLimit() // not a Quorate image, so there are no users to create
 	}
 	// Run the steps that the installer would run on a live machine.
 	for _, c := range [][]string{{"systemd-sysusers", "--root=" + n.Root(), "quorate.conf"}, {"systemd-tmpfiles", "--root=" + n.Root(), "--create", "quorate.conf"}} {
@@ -124,9 +124,9 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// disableAtBoot keeps a service from starting at boot, given the service's symbolic link. A systemd
-// link is removed. An init script's link is renamed from S… to K…, because update-rc.d would later
-// fail if the link were missing.
+// disableAtBoot keeps a service from starting at boot. The argument is the symbolic link that
+// enables the service. For a systemd unit, the link is removed. For an init script, it is renamed
+// from S… to K… instead, because update-rc.d fails if the link is missing.
 func disableAtBoot(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)

@@ -29,8 +29,8 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 	}
 }
 
-// For polls a condition for the given period, and fails the test as soon as the condition
-// returns an error.
+// For checks that a condition stays true for the given period. It polls the condition, and fails
+// the test as soon as the condition returns an error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {

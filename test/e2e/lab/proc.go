@@ -61,8 +61,8 @@ func inNamespace(ns string) []int {
 	return out
 }
 
-// groupRoots returns the cgroup hierarchies that systemd uses. Each node gets its own group in each hierarchy, so
-// that it cannot see another node's units of the same name.
+// groupRoots returns the cgroup hierarchies that systemd uses. Each node gets its own cgroup in
+// every hierarchy. Otherwise, units with the same name on different nodes would share a cgroup.
 func groupRoots() []string {
 	var roots []string
 	for _, d := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"} {

@@ -21,9 +21,9 @@ const (
 	loopMajor     = 7
 )
 
-// A Volume is a file system on a loop device. It loses unsynced data in a simulated power loss. A
-// node's ordinary file systems do not, because their writes stay in the host's page cache after
-// [Node.Kill].
+// A Volume is a file system on a loop device that loses unsynced data in a simulated power loss. A
+// node's ordinary file systems cannot simulate that loss, because their writes survive [Node.Kill]
+// in the host's page cache.
 type Volume struct {
 	kind, image, at string
 }
@@ -56,7 +56,7 @@ func (v *Volume) shutDown() error {
 		return err
 	}
 	if unix.Major(st.Dev) != loopMajor {
-		return unix.ENODEV // never shut down one of the host's file systems
+		return unix.ENODEV // not a loop device, so it may be one of the host's file systems
 	}
 	return unix.IoctlSetPointerInt(int(dir.Fd()), ioctlShutdown, noLogFlush)
 }

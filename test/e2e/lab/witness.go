@@ -40,8 +40,8 @@ func ListeningOn(port uint16) Thing {
 	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.isListening(port) }}
 }
 
-// A Sighting records which nodes held a [Thing], such as an address or a mount, during a time
-// interval. A new Sighting begins whenever that set of nodes changes.
+// A Sighting records which nodes had an address, mount or port during one time interval. The
+// interval ends when that set of nodes changes.
 type Sighting struct {
 	Thing    string
 	From, To time.Time // the times of the first and the last sample
@@ -70,8 +70,8 @@ type Witness struct {
 	gap  time.Duration // the longest time between two samples; guarded by mu
 }
 
-// Watch starts a [Witness], which records the nodes that have each of the given addresses,
-// mounts and ports.
+// The Watch method starts a [Witness] for the given addresses, mounts and ports. The witness
+// records which nodes have each of them.
 func (l *Lab) Watch(things ...Thing) *Witness {
 	w := &Witness{lab: l, things: things, quit: make(chan struct{}), done: make(chan struct{}), seen: make([][]Sighting, len(things))}
 	go w.run()
@@ -110,8 +110,8 @@ func (w *Witness) run() {
 	}
 }
 
-// sample checks all nodes in quick succession and records which of them hold one
-// [Thing], such as an address or a mount.
+// sample records which nodes currently have one of the watched addresses, mounts or ports. It
+// checks all nodes in quick succession.
 func (w *Witness) sample(i int, t Thing) {
 	now := time.Now()
 	var holders []string
@@ -132,8 +132,8 @@ func (w *Witness) sample(i int, t Thing) {
 	w.seen[i] = append(w.seen[i], Sighting{Thing: t.Name, From: now, To: now, Holders: holders})
 }
 
-// Timeline returns, in chronological order, the record of which nodes had each address, mount
-// and port.
+// Timeline returns all of the witness's records in chronological order. Each record says which
+// nodes had an address, mount or port during an interval.
 func (w *Witness) Timeline() []Sighting {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -170,9 +170,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the first time at which the named node held an address, mount or port. The
-// search starts at the time in the last argument. An empty node name matches any node. If there is
-// no match, the result is the zero time.
+// FirstHeld returns the first time at which the named node had the given address, mount or port. It
+// ignores everything before the time in the last argument. An empty node name matches any node. If
+// there is no match, FirstHeld returns the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {
@@ -188,9 +188,9 @@ func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time
 	return time.Time{}
 }
 
-// hasAddress reports whether the node has the given IP address. It reads the kernel's
-// tables in /proc. Other ways to list addresses need a kernel lock, which an unrelated
-// network change could be holding.
+// hasAddress reports whether the node has the given IP address. It reads the kernel's tables in
+// /proc, because that does not block. Other ways to list addresses take a kernel lock, and an
+// unrelated network change could delay them.
 func (n *Node) hasAddress(a netip.Addr) bool {
 	if a.Is6() {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/if_inet6", n.pid()))

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// serviceAgent is a resource agent for a fake service. The file MARK-NODE exists while the service
-// runs on a node, where MARK is the value of the parameter "mark". A stop that is called without
-// its parameters therefore leaves the service running. To slow an action down, write a number of
-// seconds to the file slow-ACTION.
+// serviceAgent is a resource agent for a fake service. Its start action creates the file MARK-NODE,
+// where MARK is the value of the parameter "mark", and its stop action removes that file. If stop
+// is called without the parameter, it misses the file and the service keeps running. To slow an
+// action down, write a number of seconds to the file slow-ACTION.
 const serviceAgent = `#!/bin/sh
 cd @DIR@
 file=$OCF_RESKEY_mark-${QUORATE_ROOT##*/}
@@ -61,8 +61,8 @@ func (c *cluster) activeNodes() []string {
 	return files
 }
 
-// runsOn returns a check that passes if the service is active on exactly one node, and that node is
-// in the list.
+// runsOn returns a check that the service is active on exactly one node, which must be one of the
+// given nodes.
 func (c *cluster) runsOn(nodes ...int) func() error {
 	return func() error {
 		holders := c.activeNodes()

@@ -33,7 +33,7 @@ func TestRefreshedResourceStopsWhenMessagingDaemonExits(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestRunningResourceIsFoundDespiteFullJournalDisk(t *testing.T) {
+func TestRunningResourceIsFoundWhenJournalDiskIsFull(t *testing.T) {
 	c := newCluster(t, 3)
 	journal := c.path("node3/run/quorate/lrmd")
 	c.check(os.MkdirAll(journal, 0o700))
@@ -85,7 +85,7 @@ func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestMigrationTargetShutdownLeavesOneInstance(t *testing.T) {
+func TestServiceRunsOnceIfTargetShutsDownDuringMigration(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)
 	c.pause(2 * time.Second)
@@ -102,7 +102,7 @@ func TestMigrationTargetShutdownLeavesOneInstance(t *testing.T) {
 	c.check(c.runsOn(2, 3)())
 }
 
-func TestServiceRecoversWhileDCDaemonIsDown(t *testing.T) {
+func TestServiceRecoversWhileDaemonOnDCIsDown(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd", "pengined", "transitiond"} {
 		t.Run(daemon, func(t *testing.T) {
 			c := newCluster(t, 3)

@@ -55,8 +55,9 @@ location device switch 100: node3`)
 	c.awaitService(1, 2)
 }
 
-// fenceNode3 requests a reboot of node3 with stonith_admin and acts as the power switch. It calls beforeConfirming
-// while node3 is off, and returns the running stonith_admin command.
+// fenceNode3 fences node3, with the test acting as the power switch. It starts "stonith_admin
+// --reboot", powers node3 off, calls beforeConfirming, and then lets the fence agent report
+// success. It returns the stonith_admin command without waiting for it.
 func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")
@@ -68,8 +69,8 @@ func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	return request
 }
 
-// fencingCluster starts a three-node cluster in which node3 can be fenced without losing the DC or
-// the fence device.
+// fencingCluster starts a three-node cluster for tests that fence node3. Both the DC and the fence
+// device are on node1, so the fencing does not affect them.
 func fencingCluster(t *testing.T, totem ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, totem...)

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// TestMixedReleases injects faults into clusters with mixed versions. Some nodes run the
-// latest release, and the others run this build.
-func TestMixedReleases(t *testing.T) {
+// TestMixedReleaseClusterSurvivesFaults injects faults into clusters with mixed versions. Some
+// nodes run the latest release, and the others run this build.
+func TestMixedReleaseClusterSurvivesFaults(t *testing.T) {
 	if os.Getenv("QUORATE_SAFETY") == "" {
 		t.Skip("run it with make test-full SUITE=safety")
 	}

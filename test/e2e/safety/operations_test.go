@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The test changes the agent of a running resource. The new agent cannot see the instance
-// that the old agent started, so the old agent must stop it. The same happens when a
-// systemd unit replaces an init script.
+// The test changes the agent of a running resource, as an administrator would to replace an init
+// script with a systemd unit. The cluster must stop the running instance with the old agent,
+// because the new agent cannot see that instance.
 func TestChangingResourceAgentStopsTheOldService(t *testing.T) {
 	c := newCluster(t, 3)
 	second := strings.NewReplacer("@DIR@", c.dir, "mark-${QUORATE_ROOT##*/}", "mark-second-${QUORATE_ROOT##*/}",
@@ -34,7 +34,7 @@ func TestChangingResourceAgentStopsTheOldService(t *testing.T) {
 	c.checkAtMostOneInstance(3 * time.Second)
 }
 
-func TestRefreshCausesNoFencingAfterControllerRestart(t *testing.T) {
+func TestResourceRefreshCausesNoFencingAfterControllerRestart(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2)
 	c.startWithSeparateDaemon(3, "crmd")

@@ -73,8 +73,8 @@ func New(seed uint64) (*Hub, error) {
 func (h *Hub) Now() time.Duration { return time.Since(h.began) }
 
 // Plug creates a TAP device in a network namespace, connects the device to a new switch port, and
-// returns the port. The port receives the frames addressed to mac. Like a VLAN, the group number
-// limits which ports can reach each other.
+// returns the port. The port receives the frames that are addressed to the given MAC address. The
+// group number works like a VLAN ID: only ports in the same group can reach each other.
 func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAddr) (Port, error) {
 	fd, err := openTAP(ns, name)
 	if err != nil {

@@ -29,8 +29,8 @@ type Faults struct {
 	// overtake each other unless Ordered is set.
 	Delay, Jitter time.Duration
 	Ordered       bool
-	// Reorder is the probability that a frame gets an extra delay. Late is the length of that
-	// delay.
+	// Reorder is the probability that a frame gets an extra delay. The Late field sets the length
+	// of that delay.
 	Reorder float64
 	Late    time.Duration
 	// IP packets larger than MTU are dropped silently. Zero means no limit.
@@ -38,12 +38,14 @@ type Faults struct {
 	// Rate limits the bandwidth in bytes per second. Zero means no limit. Up to Queue
 	// bytes are buffered, and further frames are dropped.
 	Rate, Queue int
-	// If both Down and Up are set, the link flaps: it drops all frames for the duration Down, works
-	// for the duration Up, and repeats. The first outage starts at time zero on the model's clock.
+	// The fields Down and Up make the link flap if both are set. The link then alternates between
+	// outages and working periods: Down is the length of an outage, and Up is the length of a
+	// working period. The first outage starts at time zero on the model's clock.
 	Down, Up time.Duration
 }
 
-// A Fate records what the switch did with a frame for one destination port, such as dropping it.
+// A Fate says what the switch did with a frame on its way to one port. For example, the frame may
+// have been dropped.
 type Fate string
 
 // The possible outcomes.

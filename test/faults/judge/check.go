@@ -48,8 +48,8 @@ func (c *checker) eachMembership(check func(node messaging.NodeID, s *Membership
 	}
 }
 
-// checkIntegrity checks that messages are delivered intact, exactly once and in their sender's
-// order. No message may be missing while its sender is a member.
+// checkIntegrity checks that each message is delivered intact and exactly once. As long as a sender
+// is a member, its messages must arrive in order and without gaps.
 func (c *checker) checkIntegrity(node messaging.NodeID, s *Membership) {
 	last := map[messaging.MemberID]uint64{}
 	for _, e := range s.Events {
@@ -105,9 +105,9 @@ func (c *checker) checkMembership(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// checkAccepted checks that every delivered message was really sent. It also checks
-// self-delivery: a sender that is still a member must have received all of its own
-// accepted messages.
+// checkAccepted checks that every delivered message was really sent. It also checks self-delivery:
+// if the daemon accepted a message and the sender is still a member, the sender must have received
+// that message.
 func (c *checker) checkAccepted() {
 	sent := map[messaging.MemberID]uint64{}
 	c.eachMembership(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
@@ -117,8 +117,8 @@ func (c *checker) checkAccepted() {
 			if e.Change != nil {
 				continue
 			}
-			// Allow one more message than the sender has counted. A message can be delivered before
-			// its Multicast call returns.
+			// The sender's count may be one too low, because a message can be delivered before its
+			// Multicast call returns. Allow for that.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.report("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}

@@ -41,8 +41,8 @@ func (r round) String() string {
 
 func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// randomRound returns a random test round. After each step, another step is added with the given
-// probability.
+// randomRound returns a random test round with at least one step. The overlap argument is the
+// probability of adding each further step.
 func randomRound(rng *rand.Rand, overlap float64) round {
 	var r round
 	var after time.Duration

@@ -141,9 +141,9 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// applyTemporarily runs a command, waits for the duration of the step, and runs a second command that
-// reverts the first. The revert is repeated at the end of the round, because a write made
-// without quorum may be lost.
+// applyTemporarily runs a command, waits for the duration of the step, and then runs a second
+// command that reverts the first. The second command runs again at the end of the round, because
+// its CIB write may be lost if the node had no quorum.
 func (c *cluster) applyTemporarily(ctx context.Context, s step, change, revert string) {
 	c.runOnAnyNode(ctx, change)
 	sleep(ctx, s.hold)

@@ -144,9 +144,9 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// Repeat the hello message whenever a member joins. The member list alone cannot
-			// identify the participants of this run, because it may still include processes from
-			// the previous run.
+			// Send the hello message again whenever a member joins. The participants of a run find
+			// each other through these messages. They cannot use the member list, because it may
+			// still include processes from the previous run.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err

@@ -29,8 +29,8 @@ const (
 const (
 	// A Fault event allows the cluster to fence the node and to stop its resources.
 	Fault Kind = "fault"
-	// A Disturb event records a minor fault. A minor fault alone does not allow the cluster to
-	// fence the node, but it does if another fault occurs at the same time.
+	// A Disturb event records a minor fault. The cluster may fence the node for it only if another
+	// fault occurs at the same time.
 	Disturb Kind = "disturb"
 	// A MayStop event allows the cluster to stop the resource, or all resources on the
 	// node.

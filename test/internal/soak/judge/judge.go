@@ -17,8 +17,8 @@ type Config struct {
 	// Chains lists all resources, grouped into chains of dependent resources. The members
 	// of a chain run on one node, start in the given order and stop in reverse order.
 	Chains [][]string
-	// Promotable is the name of the promotable clone, which runs on all cluster nodes. If the name
-	// appears in Chains, it stands for the promoted instance.
+	// Promotable is the name of the promotable clone, which runs on all cluster nodes. In the
+	// Chains field, this name refers only to the promoted instance.
 	Promotable string
 	// OnRemote is the resource that prefers the remote node.
 	OnRemote string
@@ -37,11 +37,12 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// held has an entry for each resource instance whose start has begun. The value becomes true
-	// when the start completes. For the promotable clone, held tracks promotion instead of start.
+	// The held map tracks the resource instances that may be active. An entry is false while the
+	// instance is starting, and true once it has started. For the promotable clone, the map tracks
+	// promotions instead of starts.
 	held     map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
-	unfenced map[instance]bool // instances on a lost node that has been neither fenced nor probed
+	unfenced map[instance]bool // instances on lost nodes; removed when the node is fenced or probed
 	off      map[string]bool
 	acked    map[string]bool
 
@@ -184,8 +185,8 @@ func (j *Judge) checkStart(action string, i instance) {
 		}
 	}
 	chain, k := j.chain(i.resource)
-	// A resource may start only after its predecessor in the chain. Make an exception if the
-	// predecessor has just died, because the cluster needs time to notice that.
+	// A resource may start only while its predecessor in the chain is running. The exception is a
+	// predecessor that has died, because the cluster may not have noticed that yet.
 	if k > 0 && !j.held[instance{chain[k-1], i.node}] && !j.round.vanished[chain[k-1]] {
 		j.report("G1", "%s of %s on %s began before %s was ready", action, i.resource, i.node, chain[k-1])
 	}
@@ -199,7 +200,8 @@ func (j *Judge) checkStop(action string, i instance) {
 	if !j.held[i] && !j.clones[i] {
 		return
 	}
-	// Two faults may cause a loss of quorum, which justifies stopping any resource.
+	// With two or more faults in a round, the cluster may have lost quorum, so it may stop any
+	// resource. Otherwise each stop needs a specific cause.
 	if j.round.faults < 2 && !j.round.mayStop[i.node] && !j.round.mayStop[i.resource] {
 		j.report("G3", "%s of %s on %s without a cause", action, i.resource, i.node)
 		return

@@ -12,7 +12,7 @@ import (
 const healthyEvents = `end n1 db start; end n2 db start; begin n1 db promote; end n1 db promote
 begin n1 ip start; end n1 ip start; begin n1 web start; end n1 web start; end far edge start; deadline`
 
-func TestJudge(t *testing.T) {
+func TestJudgeReportsViolatedGuarantees(t *testing.T) {
 	const stopWeb = "begin n1 web stop; end n1 web stop; "
 	for _, tc := range []struct{ name, events, want string }{
 		{"planned move", "may-stop n1; " + stopWeb + "begin n1 ip stop; end n1 ip stop; begin n2 ip start", ""},
