@@ -30,6 +30,9 @@ const (
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
+	// ticketWaitTicks is how long a restarted replica whose snapshot has a granted ticket waits for
+	// the rest of its former group. It is below the time after which a controller gives up on its CIB.
+	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.
 	compareAfter = 2

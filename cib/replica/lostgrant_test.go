@@ -27,7 +27,7 @@ func (w *simCluster) killKeepingSnapshot(n *node) (restart func()) {
 
 // waitForOthers lets a restarted replica wait until it gives up on the rest of its former group.
 func (w *simCluster) waitForOthers(n *node) {
-	for range skipAfter {
+	for range ticketWaitTicks {
 		w.handle(n, &Tick{})
 		w.drain()
 	}
@@ -76,7 +76,7 @@ func TestRestartDuringLossOfPeerReportsDroppedTicket(t *testing.T) {
 }
 
 // Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot and returns
-// a few seconds after node 1. By then node 1 has shown the ticket as not granted, and an
+// over ten seconds after node 1. By then node 1 has shown the ticket as not granted, and an
 // administrator may have granted it to another site, so the snapshot must not bring it back.
 func TestStaggeredRestartOfAllReplicasReportsDroppedTicket(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
@@ -93,6 +93,33 @@ func TestStaggeredRestartOfAllReplicasReportsDroppedTicket(t *testing.T) {
 		wantDropped(t, first, late, replicasAbsent)
 		wantDropped(t, second, late, otherStatus)
 	})
+}
+
+func TestTicketSurvivesSlowRestartOfAllReplicas(t *testing.T) {
+	w := newPairWithTicket(t)
+	first, second := w.nodes[0], w.nodes[1]
+	restartFirst, restartSecond := w.killKeepingSnapshot(first), w.killKeepingSnapshot(second)
+	restartFirst()
+	for range ticketWaitTicks - 1 {
+		w.handle(first, &Tick{})
+		w.drain()
+	}
+	restartSecond()
+	wantDropped(t, first, false, replicasAbsent)
+	wantDropped(t, second, false, otherStatus)
+}
+
+func TestRestartedReplicaDoesNotHoldUpRunningOnes(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	w.setTicket(w.nodes[0], true)
+	w.drain()
+	restart := w.killKeepingSnapshot(w.nodes[0])
+	w.kill(w.nodes[1])
+	restart()
+	if mode := w.nodes[0].core.Mode(); mode != ModeReady || !isGranted(w.nodes[0].core) {
+		t.Errorf("the mode is %s, and granted is %t", mode, isGranted(w.nodes[0].core))
+	}
 }
 
 func TestRebootOfAllNodesReportsDroppedTicket(t *testing.T) {

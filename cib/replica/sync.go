@@ -132,6 +132,9 @@ func (c *Core) handleStatement(from messaging.MemberID, m message) {
 		return
 	}
 	c.sync.states[from] = *m.St
+	if c.sync.unsent != nil && (m.St.Running || m.St.Resumed) {
+		c.sendStatement() // that member has the status section, so the snapshot is not needed
+	}
 	c.tryChoose()
 }
 
@@ -198,7 +201,9 @@ func (c *Core) checkSyncProgress() {
 		return
 	}
 	if c.sync.unsent != nil {
-		c.sendStatement()
+		if c.sync.ticks >= ticketWaitTicks || c.resume == nil || len(c.resume.Status.Grants) == 0 {
+			c.sendStatement()
+		}
 		return
 	}
 	var out []messaging.MemberID
