@@ -199,6 +199,9 @@ type AttrUpdate struct {
 	Groups     []string // see Request.Groups
 	// ID deduplicates retries like Request.ID, so that "value++" increments only once.
 	ID string
+	// IfDC, unless it is empty, makes the update of a transient attribute fail with CodeOld if dc-uuid
+	// has another value. It is ignored while a node runs a release that does not support it.
+	IfDC string
 }
 
 // AttrStorage is the transient attribute that a node sets while it cannot store the CIB. Its value is the

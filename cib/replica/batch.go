@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
 )
@@ -60,6 +61,7 @@ type sentFields struct {
 	User        string        `codec:"u,omitempty"`
 	Groups      []string      `codec:"g,omitempty"`
 	ID          string        `codec:"k,omitempty"`
+	IfDC        string        `codec:"dc,omitempty"`
 }
 
 // updates returns the attribute updates that a message contains.
@@ -193,6 +195,10 @@ func (c *Core) applyBatch(from messaging.MemberID, list []attrs.Update) []error 
 func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if err := c.checkAttrAccess(up); err != nil {
 		return err
+	}
+	// Older releases ignore the condition, and all members must decide alike.
+	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
+		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}
 	timers, err := c.table.Take(c.root, up)
 	if from == c.self {

@@ -51,8 +51,11 @@ func TestMinorityDropsTheDelayedFencingForAFailedStop(t *testing.T) {
 
 // A stop fails, the device hangs, and the DC ends up in a minority. The majority fences the node, which
 // reboots and returns to service. The minority must not cut it off again.
+//
+// The seed must not make the target the majority's DC. Its crash would then take the quorum before any DC has
+// recorded the fencing, and the majority itself would repeat it.
 func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
-	c := newCluster(t, 1, 5, withStorageFencing(fencedConfig())).bootAndSettle()
+	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	dc := c.dc()
 	other, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)

@@ -142,14 +142,14 @@ func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 
 // A node that an administrator removes stays removed, even if the CIB refuses the removal at first.
 func TestNodeRemovalIsRetriedAfterAFailedWrite(t *testing.T) {
-	for _, entry := range []string{"//nodes/node", "//status/node_state"} {
+	for _, entry := range []string{"/nodes/node", "/status/node_state"} {
 		c := formedCluster(t, 2440, unfencedConfig())
 		n := c.nodes[(c.dc().i+1)%3]
 		c.crash(n.i)
 		c.waitFor("failover", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		refused := 0
 		c.dropWrite = func(_ *simNode, req cib.Request) bool {
-			if !strings.HasPrefix(req.XPath, entry+"[@uname=") || refused == 3 {
+			if !strings.Contains(req.XPath, entry+"[@uname=") || refused == 3 {
 				return false
 			}
 			refused++

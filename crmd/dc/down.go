@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
@@ -110,8 +109,8 @@ func (s *nodeStates) remove(name string) {
 			delete(s.removing, name)
 		}
 	}}
-	for _, x := range []string{"//nodes/node[@uname='%s']", "//status/node_state[@uname='%s']"} {
-		s.writer.writeThen("removal of "+name, cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(x, xpathSafe(name))}, b.add())
+	for _, x := range []string{"/configuration/nodes/node[@uname='%s']", "/status/node_state[@uname='%s']"} {
+		s.writer.removeEntries("removal of "+name, fmt.Sprintf(x, xpathSafe(name)), b.add())
 	}
 }
 

@@ -4,19 +4,33 @@
 package dc
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
 
 // A DC's write can reach the CIB after another DC has taken over. It may have waited for a CIB daemon
 // that was down, or it may have been made just as two partitions merged. It could then mark a running
 // node as fenced, or a stopped node as lost. Each write to the status section therefore selects its
-// target through dc-uuid, and has no effect once the CIB names another DC.
+// target through dc-uuid, and has no effect once the CIB names another DC. The same goes for
+// node removals and attribute updates.
+//
+// The write that sets dc-uuid can be late too. It must not apply if the DC that it was to replace has
+// carried on or has been elected again. Each DC therefore keeps a stamp in its node_state, which changes
+// with each election that it wins and with each ring.
+
+// stampAttr is the attribute of a DC's node_state that holds its stamp.
+const stampAttr = "dc-stamp"
+
+// stamp returns this DC's present value for stampAttr.
+func (s *nodeStates) stamp() string { return fmt.Sprintf("%.8s-%d-%d", s.Boot, s.tenure, s.Ring.Seq) }
 
 // rootWithDC returns an XPath expression that selects the CIB's root only if dc-uuid has the given value.
 func rootWithDC(uuid string) string {
@@ -44,8 +58,75 @@ func (w *writer) writeIfDC(uuid, what string, req cib.Request, then func(cib.Ver
 
 // claimRole sets dc-uuid to this node, unless a DC that this node has not heard of sets it first.
 func (w *writer) claimRole() {
+	former := document.Get(w.Root, "dc-uuid")
 	req := cib.Request{Op: cib.OpModify, XPath: "/cib", Data: document.Compact(document.New("cib", "dc-uuid", w.UUID()))}
-	w.writeIfDC(document.Get(w.Root, "dc-uuid"), "dc-uuid", req, nil)
+	if stamp := document.Get(w.NodeState(former), stampAttr); former+stamp == xpathSafe(former+stamp) {
+		req.XPath += fmt.Sprintf("[string(status/node_state[@id='%s']/@%s)='%s']", former, stampAttr, stamp)
+	}
+	w.writeIfDC(former, "dc-uuid", req, nil)
+}
+
+// removeEntries deletes the elements that a path below the CIB's root selects. It fails if the CIB names
+// another DC.
+func (w *writer) removeEntries(what, path string, then func(cib.Version, error)) {
+	w.writeThen(what, cib.Request{Op: cib.OpDelete, XPath: rootWithDC(w.UUID()) + path}, func(v cib.Version, err error) {
+		w.whenSeen(v, func() {
+			if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() {
+				err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB names another DC"}
+				w.retryLater(what, err)
+			}
+			then(v, err)
+		})
+	})
+}
+
+// setAttr changes a node attribute as the DC. If the CIB names another DC, the callback gets an error. An
+// update without a callback is then repeated if this node remains the DC.
+func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
+	if !recordsIncident(up) {
+		up.IfDC = w.UUID()
+	}
+	token := w.NextToken()
+	w.inFlight[token] = func(v cib.Version, err error) {
+		w.forgetRefusedAttr(up) // Answers arrive in the order of the updates.
+		switch {
+		case view.NoSuch(err):
+			err = nil // The node or the attribute to delete does not exist.
+		case isFromOtherDC(err):
+			w.refused = true
+			w.retryLater("attribute "+up.Name, err)
+			if then == nil {
+				w.refusedAttrs = append(w.refusedAttrs, up)
+			}
+		case err != nil:
+			w.Log(step.Error, "cannot set a node attribute", "node", up.Node, "name", up.Name, "error", err.Error())
+		}
+		if then != nil {
+			then(v, err)
+		}
+	}
+	w.Emit(step.Attr{Token: token, Up: up})
+}
+
+// recordsIncident reports whether an attribute update records a failure of a resource or an incomplete
+// fencing. Such an update applies whoever the DC is, because the next DC could not repeat it.
+func recordsIncident(up cib.AttrUpdate) bool {
+	return !up.Delete && (strings.HasPrefix(up.Name, "fail-count-") || strings.HasPrefix(up.Name, "last-failure-") ||
+		up.Name == "#node-unfenced" && up.Value == "0")
+}
+
+// forgetRefusedAttr keeps a refused update from being repeated after a later update of the same attribute.
+func (w *writer) forgetRefusedAttr(up cib.AttrUpdate) {
+	w.refusedAttrs = slices.DeleteFunc(w.refusedAttrs, func(old cib.AttrUpdate) bool { return old.Node == up.Node && old.Name == up.Name })
+}
+
+// repeatAttrs repeats the attribute updates that were refused while the CIB named another DC.
+func (w *writer) repeatAttrs() {
+	updates := w.refusedAttrs
+	w.refusedAttrs = nil
+	for _, up := range updates {
+		w.setAttr(up, nil)
+	}
 }
 
 // mergeIntoRoot merges a cib element into the CIB. The element must not contain any configuration.

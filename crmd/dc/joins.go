@@ -75,6 +75,7 @@ type joinWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 	writeIfDC(uuid, what string, req cib.Request, then func(cib.Version, error))
 	writeStatus(what string, nodeState *etree.Element)
+	removeEntries(what, path string, then func(cib.Version, error))
 	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/join"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/messaging"
 )
@@ -19,6 +20,7 @@ type nodeStates struct {
 	transitions stateTransitions
 	writer      stateWriter
 
+	tenure     step.Token                  // distinguishes the elections that this controller has won
 	written    map[messaging.NodeID]string // node_state attributes as last written
 	lastQuorum string                      // have-quorum as last written
 	dirty      bool                        // the CIB has changed since it was last verified
@@ -53,13 +55,15 @@ type stateWriter interface {
 	eraseHistory(uuid string, then func(error))
 	write(what string, req cib.Request)
 	writeStatus(what string, nodeState *etree.Element)
-	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
+	removeEntries(what, path string, then func(cib.Version, error))
+	repeatAttrs()
 	isWriting() bool
 }
 
 func newNodeStates(c *view.Cluster) *nodeStates {
 	return &nodeStates{
 		Cluster:  c,
+		tenure:   c.NextToken(),
 		written:  map[messaging.NodeID]string{},
 		removing: map[string]bool{},
 		disarmed: map[messaging.NodeID]bool{},

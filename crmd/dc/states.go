@@ -19,6 +19,14 @@ import (
 
 // desiredState returns the attributes that a node's node_state should have.
 func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
+	if n.ID == s.Cfg.Self {
+		return append(s.membershipOf(n), [2]string{stampAttr, s.stamp()})
+	}
+	return s.membershipOf(n)
+}
+
+// membershipOf returns the attributes of a node_state that describe the node's membership.
+func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 	attrs := [][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}}
 	switch s.presence(n) {
 	case presenceActual:
@@ -149,6 +157,7 @@ func (s *nodeStates) verifyCIB() {
 		s.writeIdentity()
 		s.rescanMigrations() // A deletion that was to cause a probe may have had no effect.
 	}
+	s.writer.repeatAttrs()
 	s.lastQuorum = ""
 	s.joins.restoreMembers()
 	s.restoreRemoteStates()

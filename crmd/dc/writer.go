@@ -19,6 +19,7 @@ type writer struct {
 	required      cib.Version                             // the CIB version that contains all completed writes
 	requiredSince time.Duration                           // when the required version was last raised
 	refused       bool                                    // a status write has failed, and the CIB has not been verified since
+	refusedAttrs  []cib.AttrUpdate                        // see [writer.repeatAttrs]
 	callbacks     []versionCallback
 	deleting      map[string]int // deletions in progress, by node UUID
 	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID

@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ func (w *writer) emitWrite(req cib.Request) step.Token {
 
 // retryLater logs a write that has failed, and sets the timer for [nodeStates.retryWrites].
 func (w *writer) retryLater(what string, err error) {
-	if view.NoSuch(err) {
+	if view.NoSuch(err) || isFromOtherDC(err) {
 		w.Log(step.Info, "a CIB write was not applied because this node is no longer recorded as the DC (dc-uuid)", "what", what)
 	} else {
 		w.Log(step.Error, "the CIB refused a write; retrying later", "what", what, "error", err.Error())
@@ -137,21 +138,10 @@ func (w *writer) writeDone(token step.Token, v cib.Version, err error) {
 	}
 }
 
-// setAttr changes a node attribute as the DC.
-func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
-	token := w.NextToken()
-	w.inFlight[token] = func(v cib.Version, err error) {
-		if view.NoSuch(err) {
-			err = nil // The node or the attribute to delete does not exist.
-		}
-		if err != nil {
-			w.Log(step.Error, "cannot set a node attribute", "node", up.Node, "name", up.Name, "error", err.Error())
-		}
-		if then != nil {
-			then(v, err)
-		}
-	}
-	w.Emit(step.Attr{Token: token, Up: up})
+// isFromOtherDC reports whether an attribute update has failed because the CIB names another DC.
+func isFromOtherDC(err error) bool {
+	e, ok := errors.AsType[*cib.Error](err)
+	return ok && e.Code == cib.CodeOld
 }
 
 func parseVersion(s string) (cib.Version, bool) {

@@ -148,6 +148,7 @@ func FromUpdate(u cib.AttrUpdate) *cibv1.SetAttrRequest {
 		DampenOnly:  u.DampenOnly,
 		Flush:       u.Flush,
 		Everywhere:  u.Everywhere,
+		IfDc:        u.IfDC,
 	}
 }
 
@@ -170,5 +171,6 @@ func ToUpdate(u *cibv1.SetAttrRequest) cib.AttrUpdate {
 		DampenOnly:  u.GetDampenOnly(),
 		Flush:       u.GetFlush(),
 		Everywhere:  u.GetEverywhere(),
+		IfDC:        u.GetIfDc(),
 	}
 }

@@ -907,7 +907,9 @@ type SetAttrRequest struct {
 	// empty, this applies to all attributes.
 	Flush bool `protobuf:"varint,15,opt,name=flush,proto3" json:"flush,omitempty"`
 	// Waits until all nodes have the update, not just a majority.
-	Everywhere    bool `protobuf:"varint,16,opt,name=everywhere,proto3" json:"everywhere,omitempty"`
+	Everywhere bool `protobuf:"varint,16,opt,name=everywhere,proto3" json:"everywhere,omitempty"`
+	// Unless this is empty, a transient attribute is updated only if dc-uuid has this value.
+	IfDc          string `protobuf:"bytes,17,opt,name=if_dc,json=ifDc,proto3" json:"if_dc,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1052,6 +1054,13 @@ func (x *SetAttrRequest) GetEverywhere() bool {
 		return x.Everywhere
 	}
 	return false
+}
+
+func (x *SetAttrRequest) GetIfDc() string {
+	if x != nil {
+		return x.IfDc
+	}
+	return ""
 }
 
 // SetAttrResponse is the answer to SetAttr.
@@ -1421,7 +1430,7 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\bpatchset\x18\x02 \x01(\fR\bpatchset\x12\x16\n" +
 	"\x06client\x18\x03 \x01(\tR\x06client\x12\x1a\n" +
 	"\bsnapshot\x18\x04 \x01(\fR\bsnapshot\x12\x12\n" +
-	"\x04line\x18\x05 \x01(\tR\x04line\"\xb9\x03\n" +
+	"\x04line\x18\x05 \x01(\tR\x04line\"\xce\x03\n" +
 	"\x0eSetAttrRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1443,7 +1452,8 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x05flush\x18\x0f \x01(\bR\x05flush\x12\x1e\n" +
 	"\n" +
 	"everywhere\x18\x10 \x01(\bR\n" +
-	"everywhere\"<\n" +
+	"everywhere\x12\x13\n" +
+	"\x05if_dc\x18\x11 \x01(\tR\x04ifDc\"<\n" +
 	"\x0fSetAttrResponse\x12)\n" +
 	"\arefusal\x18\x01 \x01(\v2\x0f.cib.v1.RefusalR\arefusal\"C\n" +
 	"\x0fSetAttrsRequest\x120\n" +
