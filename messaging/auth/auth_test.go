@@ -250,7 +250,7 @@ func TestKeyChangesWhenPacketCounterReachesNextEpoch(t *testing.T) {
 	}
 }
 
-func TestReplayWindowAgreesWithASimpleModel(t *testing.T) {
+func TestReplayWindowAgreesWithSimpleModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w window
 		seen := map[uint64]bool{}

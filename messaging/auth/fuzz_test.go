@@ -150,7 +150,8 @@ func sealedSeeds(p *pair) [][]byte {
 	return [][]byte{hello, {byte(Data), 0, 0, 1, 'x', byte(Token), 2, 200, 0}, append(bytes.Clone(hello), hello...)}
 }
 
-// FuzzSealed fuzzes the kinds, counters and hellos of correctly sealed packets.
+// FuzzSealed sends correctly encrypted packets whose kind, counter and content are arbitrary. The
+// content may be a hello message.
 func FuzzSealed(f *testing.F) {
 	p := newPair(f)
 	for _, s := range sealedSeeds(p) {

@@ -53,7 +53,7 @@ const (
 // Limits on the memory and work spent on other nodes.
 const (
 	maxPeers      = 384
-	derivePerSec  = 64 // key derivations per peer and second
+	derivePerSec  = 64 // the most keys that may be derived for one peer in one second
 	maxPacketSize = 1<<16 - 1
 )
 
@@ -62,9 +62,8 @@ type Config struct {
 	Self messaging.NodeID
 	Key  Key
 	Rand io.Reader
-	// Known reports whether a node may send packets from the source address src. If the function is
-	// nil, every node may send from any address. The Guard then only limits the number of nodes to
-	// maxPeers.
+	// Known reports whether a node may send packets from the source address src. If Known is nil,
+	// the Guard accepts any node and any address, but still accepts no more than maxPeers nodes.
 	Known func(from messaging.NodeID, src netip.Addr) bool
 	// Speaks is the range of protocol versions advertised in hellos. The zero value
 	// selects the range of this release.
@@ -91,7 +90,7 @@ type Guard struct {
 // A peer is a guard's state for one other node.
 type peer struct {
 	proven    *session
-	unproven  *session // the session of the latest hello with an unverified boot ID
+	unproven  *session // the session of the latest hello whose boot ID is not verified yet
 	challenge [challengeLen]byte
 	echo      [challengeLen]byte // the latest challenge received from the peer
 	derived   int                // number of keys derived in the current one-second window
@@ -117,8 +116,8 @@ type slot struct {
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// slotFor returns the session's ciphers for a cluster key. A new key reuses the
-// slot of a key that is no longer accepted.
+// slotFor returns the slot that holds the session's ciphers for a cluster key. If the key has no
+// slot yet, it takes over the slot of a key that is no longer accepted.
 func (s *session) slotFor(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -255,15 +254,15 @@ type Opened struct {
 	From  messaging.NodeID
 	Kind  Kind
 	Plain []byte
-	// Proven is true if the sender's boot ID has been verified, which means that the
-	// packet is not a replay and shows that the sender is alive. It is false for a hello
-	// whose sender has not completed the handshake.
+	// Proven is true if the sender's boot ID has been verified. Such a packet cannot be a replay,
+	// so it proves that the sender is alive. Proven is false for a hello whose sender has not
+	// completed the handshake.
 	Proven bool
-	// Believed is true if the peer accepts this node's packets. That is the case once the peer's
-	// hello packet shows that the peer has verified this node's boot ID.
+	// Believed is true if the peer accepts this node's packets. A peer does so once it has verified
+	// this node's boot ID, and it reports that verification in its hello packets.
 	Believed bool
-	// NewBoot is true if this hello verified a new boot ID, which means that the peer has
-	// restarted or is seen for the first time.
+	// NewBoot is true if this packet completed the handshake for a new boot ID. The peer has then
+	// either restarted or made contact for the first time.
 	NewBoot bool
 	// Reply is true if the peer is waiting for a hello from us.
 	Reply bool

@@ -89,13 +89,14 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	return protocol.Range{}
 }
 
-// handleHelloLocked processes an authenticated hello. If the hello has the correct answer to our
-// challenge, the sender's boot ID is verified, and its previous boot ID is permanently
-// rejected. A new challenge is then generated, so that a replay of the answer is useless.
+// handleHelloLocked processes an authenticated hello. If the hello correctly answers this node's
+// challenge, the sender's boot ID counts as verified, and the sender's previous boot ID is rejected
+// from then on. The method then generates a new challenge, so that an attacker cannot replay the
+// answer.
 //
-// This node must reply to every hello until the sender has verified this node's boot ID. One more
-// reply then confirms that this node has verified the sender's boot ID. The whole handshake takes
-// four hellos.
+// This node replies to every hello until the sender has verified this node's boot ID. This node
+// also replies when it has just verified the sender's boot ID, to tell the sender so. The whole
+// handshake takes four hellos.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()

@@ -11,10 +11,9 @@ import (
 // maxKeys is the number of keys that are accepted during a key rotation.
 const maxKeys = 2
 
-// Stage starts accepting packets sealed with k in addition to the current key, which is
-// still used for sending. It discards any previously staged key. Stage is the first
-// step of a key rotation. Once all nodes have staged the key, each may call
-// [Guard.Switch].
+// Stage adds k to the keys that are accepted for incoming packets. Outgoing packets still use the
+// current key. Any previously staged key is discarded. Stage is the first step of a key rotation.
+// Once all nodes have staged the key, each may call [Guard.Switch].
 func (g *Guard) Stage(k Key) {
 	g.sealMu.Lock()
 	present := g.sendKey.cluster

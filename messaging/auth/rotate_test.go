@@ -69,7 +69,7 @@ func TestKeyRotationRejectsNoPackets(t *testing.T) {
 	}
 }
 
-func TestRetireDiscardsAnUnusedStagedKey(t *testing.T) {
+func TestUnusedStagedKeyIsDiscardedWhenOldKeysAreRetired(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	runHandshake(t, a, b)
 	b.Stage(keyOf(t, 2))

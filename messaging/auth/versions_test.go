@@ -70,9 +70,9 @@ func TestHelloAllowsTrailingFields(t *testing.T) {
 	wantReason(t, err, Malformed)
 }
 
-// Nodes exchange their supported versions even if they have no version in common. Both
-// nodes then know why they are incompatible, and reject each other's packets until one of
-// them is upgraded.
+// The handshake tells each node which protocol versions the other supports, even if the nodes have
+// no version in common. Both nodes can then explain the incompatibility. They reject each other's
+// packets until one of them is upgraded.
 func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
 	a, b := newGuardWithVersions(t, 1, 1, 2), newGuardWithVersions(t, 2, 3, 4)
 	_, last := runHandshakeWithExtra(t, a, b, "")

@@ -140,8 +140,8 @@ func (b *Bus) Dump(ctx context.Context) (string, error) {
 	return r.GetPath(), b.err(err)
 }
 
-// WatchCmap watches cmap keys for changes. The client does not buffer changes beyond what
-// the stream holds, and the daemon disconnects a watcher that does not read them.
+// WatchCmap watches cmap keys for changes. The client has no queue of its own for the changes. If
+// the caller stops reading them, the gRPC stream fills up and the daemon ends the watch.
 func (b *Bus) WatchCmap(ctx context.Context, prefix string) (messaging.CmapWatch, error) {
 	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stream, err := b.rpc.WatchCmap(wctx, &pb.WatchCmapRequest{Prefix: prefix})

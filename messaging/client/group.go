@@ -43,7 +43,7 @@ type group struct {
 	read  *frame // buffer of the last event returned by Next, or nil
 }
 
-// Callers discover ExpectBurst by a type assertion.
+// Callers find the ExpectBurst method by a type assertion, so check its signature at compile time.
 var _ interface{ ExpectBurst() } = (*group)(nil)
 
 // An event is a process group event that waits for the caller to read it. If message buffers are
@@ -279,7 +279,8 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// ExpectBurst announces several calls of Multicast, so that their messages reach the daemon together.
+// ExpectBurst is a hint that the caller is about to call Multicast several times. The messages are
+// then sent to the daemon together. The hint has no effect on a gRPC stream.
 func (g *group) ExpectBurst() {
 	if g.direct != nil {
 		g.direct.ExpectBurst()

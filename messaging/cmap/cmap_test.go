@@ -32,7 +32,7 @@ func TestPrefixQueryReturnsEntriesSortedByKey(t *testing.T) {
 	}
 }
 
-func TestSetRefusesBadKeysAndValues(t *testing.T) {
+func TestSettingInvalidKeyOrValueFails(t *testing.T) {
 	m := New()
 	for _, tc := range []struct {
 		e    messaging.CmapEntry

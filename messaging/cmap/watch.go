@@ -15,9 +15,8 @@ import (
 // Limits on watches.
 const (
 	maxWatches = 1024
-	// maxPending is how many changes may be queued for a watcher, not counting the keys
-	// that existed when the watch began. A watcher that falls further behind is
-	// disconnected.
+	// maxPending is how many changes may be queued for a watcher. A watcher that falls further
+	// behind is disconnected. The initial list of existing keys does not count toward the limit.
 	maxPending = maxEntries
 )
 

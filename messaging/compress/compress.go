@@ -36,9 +36,9 @@ const (
 type Packer struct {
 	format    byte
 	threshold int
-	// pack compresses src and appends the result to dst. It returns false if the result
-	// does not fit into the spare capacity of dst. That capacity is always less than
-	// len(src).
+	// The pack function compresses src and appends the result to dst. It returns false if the
+	// result does not fit into the spare capacity of dst. The caller keeps that capacity below
+	// len(src), so a result that fits is always shorter than the input.
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 

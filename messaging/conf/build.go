@@ -138,7 +138,7 @@ func (b *builder) parseSection(s *Section, path, prefix string) {
 		}
 		if isMiscapitalized(subPath) {
 			b.addError(sub.Line, "unknown section %q%s", subPath, didYouMean(sub.Name, subsections(path)))
-			subPath = strings.ToLower(subPath) // avoid a second error that says the section is missing
+			subPath = strings.ToLower(subPath) // use the correct name, to avoid also reporting the section as missing
 		}
 		if _, ok := b.lines[subPath]; !ok {
 			b.lines[subPath] = sub.Line
@@ -343,8 +343,8 @@ func (b *builder) assignTotem(k Key) {
 	}
 }
 
-// compressionSubstitutes maps knet's compression models that Quorate does not support to
-// substitutes with a similar compression ratio or speed.
+// compressionSubstitutes lists the compression algorithms that knet supports but Quorate does not.
+// It maps each to a supported algorithm with a similar compression ratio or speed.
 var compressionSubstitutes = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
 // timerField returns the field for a numeric key of the totem section, or nil.

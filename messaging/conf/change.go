@@ -78,10 +78,10 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend computes the configuration after a reload. The receiver is the running
-// configuration, and the argument is the newly read one. The result has the new values,
-// except that startup-only keys keep their running values. Amend also returns the ignored
-// changes to those keys.
+// Amend returns the configuration that will be in effect after a reload. The receiver is the
+// running configuration, and the argument is the newly read one. The first result has the new
+// values, except for keys that are read only at startup. Those keys keep their running values, and
+// the second result lists the changes to them that were ignored.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
 	keepStartupSettings(root, c.root, "")

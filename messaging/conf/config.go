@@ -24,9 +24,9 @@ const (
 	MinMTU = 576
 	MaxMTU = 65536
 	// DefaultToken is the token timeout for up to two nodes. DefaultTokenCoefficient is added for
-	// each further node. The defaults in corosync, 3000 ms and 650 ms, date from when the token was
-	// its only failure detector. Quorate's defaults can be lower because Quorate also detects
-	// failures by monitoring its links.
+	// each further node. Corosync's defaults are 3000 ms and 650 ms. They were chosen when the
+	// token timeout was corosync's only way to detect a failure. Quorate also monitors its links,
+	// so its defaults can be lower.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )

@@ -3,9 +3,9 @@
 
 package conf
 
-// Quorate ignores these sections and keys, and warns about them because an administrator
-// might rely on them. Some keys that are not listed here are ignored too, but silently,
-// because that makes no visible difference.
+// Quorate ignores these sections and keys. It warns about them, because an administrator might rely
+// on them. Other ignored keys are not listed here and draw no warning, because ignoring them has no
+// visible effect.
 var (
 	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",

@@ -71,8 +71,8 @@ type DeviceNet struct {
 // "disk".
 type DeviceDisk struct {
 	Path string
-	// Interval is the time between writes of a node's slot. Misses is the number of
-	// missed writes after which a node counts as gone.
+	// Each node regularly writes to its own slot on the disk. Interval is the time between these
+	// writes. Misses is the number of missed writes after which the node counts as gone.
 	Interval Number
 	Misses   Number
 }
@@ -225,9 +225,10 @@ func (c *Config) DeviceVotes() uint32 {
 	return max(nodes, 1) - 1
 }
 
-// ExpectedVotes returns the configured expected votes, including the votes of the quorum device.
-// This differs from corosync, which leaves an explicit device.votes setting out of the sum until
-// all nodes have been seen. With that smaller sum, both halves of a split cluster can be quorate.
+// ExpectedVotes returns quorum.expected_votes if that key is set. Otherwise it returns the sum of
+// the votes of all nodes and of the quorum device. Corosync differs if device.votes is set: it
+// omits the device's votes from the sum until it has seen all nodes. That smaller sum can make both
+// halves of a split cluster quorate, so Quorate always includes the device's votes.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)

@@ -67,9 +67,9 @@ func (b *builder) warnAboutTypo(k Key, path string) {
 	}
 }
 
-// isMiscapitalized reports whether an unknown section is really a membership-related section with
-// the wrong capitalization. Ignoring such a section would make the node start a different
-// cluster than the file describes.
+// isMiscapitalized reports whether an unknown section name is a wrongly capitalized form of totem,
+// nodelist, quorum or one of their subsections. Such a section must not be ignored, because the
+// node would then start with the wrong membership or quorum settings.
 func isMiscapitalized(path string) bool {
 	lower := strings.ToLower(path)
 	top, _, _ := strings.Cut(lower, ".")

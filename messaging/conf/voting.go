@@ -61,8 +61,9 @@ func (c *Config) isLastManStanding() bool {
 }
 
 // waitsForAll reports whether wait_for_all is set or implied by another option. Unlike in corosync,
-// last_man_standing implies wait_for_all. The reason is that last_man_standing lowers the expected
-// votes, and a node forgets that change when it restarts.
+// last_man_standing implies wait_for_all. The reason is that a restarted node forgets that
+// last_man_standing has lowered the expected votes. Several restarted nodes could then form a
+// second quorate partition.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1

@@ -29,7 +29,7 @@ func readVoting(t *testing.T, nodes int, options string) *Config {
 	return c
 }
 
-func TestQuorumOptionsAreSafeOrDrawAWarning(t *testing.T) {
+func TestUnsafeQuorumOptionsProduceWarnings(t *testing.T) {
 	const twoQuorums = " allows two quorate partitions"
 	for _, tc := range []struct {
 		nodes               int

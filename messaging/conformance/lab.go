@@ -63,7 +63,7 @@ type Lab struct {
 	second func(messaging.NodeID) netip.Addr
 }
 
-// A Node is a running engine of a lab.
+// A Node is one of the engines that are running in a [Lab].
 type Node struct {
 	*engine.Engine
 	cancel context.CancelFunc
@@ -239,8 +239,8 @@ func (l *Lab) AwaitWhole() {
 	}
 }
 
-// Read reads a group's events until f returns true. Its timeout only detects a hang, and is long
-// because some tests first fill a queue, which is slow on a busy machine.
+// Read reads a group's events until f returns true. It fails the test after three minutes. The
+// timeout is this long because some tests first fill a queue, which is slow on a busy machine.
 func Read(t testing.TB, g messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)

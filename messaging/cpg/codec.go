@@ -61,7 +61,8 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// A local describes one group member on the node that sends a sync message.
+// The type named local is one entry of a sync message. It describes a group member on the sending
+// node.
 type local struct {
 	client uint64
 	pid    uint32
@@ -94,7 +95,7 @@ func encodeMcast(kind byte, client uint64, body []byte) []byte {
 	var head [HeadLen]byte
 	head[0] = kind
 	n := 1 + binary.PutUvarint(head[1:], client)
-	return bytes.Join([][]byte{head[:n], body}, nil) // Join avoids zeroing the new buffer
+	return bytes.Join([][]byte{head[:n], body}, nil) // bytes.Join does not zero the new buffer first
 }
 
 func encodeSync(ring messaging.RingID, extra []byte, locals []local) []byte {

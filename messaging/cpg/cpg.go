@@ -29,9 +29,9 @@ type Deliver struct {
 	Event  messaging.Event
 }
 
-// A Synced action reports that the sync messages of all ring members have been delivered.
-// Extras holds the opaque data from those messages. This action comes before the group
-// changes that result from the synchronization.
+// A Synced action reports that the sync messages of all ring members have been delivered. The
+// Extras field holds the opaque data from those messages. Any group membership changes that the
+// synchronization causes are emitted after this action.
 type Synced struct {
 	Ring    messaging.RingID
 	Members []messaging.NodeID
@@ -47,10 +47,10 @@ type Service struct {
 // SyncDone reports that the synchronization round has ended.
 type SyncDone struct{}
 
-// A Refused action reports that a node sent something other than a valid sync message
-// during a synchronization round. The round can then never end, so the caller must exclude
-// the node from the ring. All nodes, including the offending node, emit this action at the
-// same point, once per offending node and round.
+// A Refused action reports that a node sent something other than a valid sync message during a
+// synchronization round. The round cannot end without that node's sync message, so the caller must
+// exclude the node from the ring. Every node, including the offender, emits this action at the same
+// point in the message order. It is emitted once per offender and round.
 type Refused struct {
 	Node messaging.NodeID
 	Why  string
@@ -146,10 +146,10 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// Transitional records which nodes continue into the next ring together with this node. From this
-// point, this node may miss messages, and the departed nodes may see different messages.
-// Transitional therefore removes the group members on the departed nodes immediately. That prevents
-// this failure:
+// Transitional handles a transitional configuration, which lists the nodes that move to the next
+// ring together with this node. From now on, this node and the departed nodes may receive different
+// messages. The method therefore removes the departed nodes' group members immediately. That
+// prevents this failure:
 //
 //  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, then a client
 //     on node 3 joins its group. Node 3 never receives the message and delivers the
@@ -191,9 +191,9 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word returns this node's sync message for the current synchronization round. The extra parameter
-// is opaque data to include in the message. Use Word to get an up-to-date replacement if the
-// message from [Core.Regular] was not sent immediately.
+// The Word method returns this node's sync message for the current synchronization round. The extra
+// parameter is opaque data to include in the message. [Core.Regular] also returns a sync message. A
+// caller that delays sending that message should call Word to get an up-to-date one.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -235,10 +235,10 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round. Such a
-// message must be the sender's sync message. A correct node sends other messages only
-// after it has seen the round end. Because messages are totally ordered, every receiver
-// has seen the round end before those messages arrive.
+// deliverDuringSync handles a message that arrives during a synchronization round. Only sync
+// messages are valid at that time. A correct node sends no other message until the round has ended
+// on that node. Because messages are totally ordered, the round has then also ended on each
+// receiver by the time the message arrives.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil

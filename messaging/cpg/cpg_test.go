@@ -149,9 +149,10 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Choose a message that these nodes will never receive (the gap). None of them may have
-			// sent or already received that message. The nodes deliver all messages before the gap.
-			// After the transitional configuration, they also deliver their own later messages.
+			// Choose a message that these nodes will never receive. It must be a message that none
+			// of them has sent or already received. The nodes deliver all messages that precede the
+			// lost one. Of the later messages, they deliver only those that they sent, and only
+			// after the transitional configuration.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -214,7 +215,7 @@ func TestVirtualSynchrony(t *testing.T) {
 			n := w.nodes[rapid.SampledFrom(ids).Draw(t, "node")]
 			what := rapid.IntRange(0, 11).Draw(t, "what")
 			if what <= 5 && n.core.Syncing() {
-				what = 6 // the ring holds back client messages
+				what = 6 // deliver instead, because the ring accepts no client messages during a sync
 			}
 			switch what {
 			case 0, 1:
@@ -280,10 +281,11 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks that all clients that saw the same two consecutive views saw the
 // same messages between them.
 //
-// The first view is identified only by its ring and members, because the two sides of a merge have
-// different Joined and Left lists. The second view is also identified by its Joined and Left lists.
-// Those lists matter when nodes separate and merge again before a synchronization round ends. The
-// nodes then have the same members, but each sees the other leave and join.
+// Two clients start from the same view if the ring and the members match. The Joined and Left lists
+// are ignored there, because they differ between the two sides of a merge. Two clients end at the
+// same view only if those lists match too. This matters when nodes separate and merge again before
+// a synchronization round ends. Both nodes then end with the same members, but each has seen the
+// other leave and join.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}
@@ -404,7 +406,7 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 
 // A faulty node may list one client as a member of two groups. Once that client has left,
 // it must not be in either group.
-func TestClientListedInTwoGroupsIsInNeitherAfterLeaving(t *testing.T) {
+func TestLeavingRemovesClientThatWasListedInTwoGroups(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

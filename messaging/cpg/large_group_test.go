@@ -15,7 +15,7 @@ import (
 // A node may have all of its clients in one group. When that node joins or leaves the
 // ring, the group must get a single membership change. Computing the change must be fast
 // enough not to cause a token timeout.
-func TestAllClientsOfANodeJoinOrLeaveInOneEvent(t *testing.T) {
+func TestAllClientsOfOneNodeJoinOrLeaveInOneEvent(t *testing.T) {
 	c := New(1)
 	deliverDuringSync := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }
 	own := deliverDuringSync(c.Regular(messaging.RingID{Rep: 1, Seq: 5}, []messaging.NodeID{1}, nil))

@@ -118,14 +118,14 @@ func (e *Engine) onConfChange(c *totem.ConfChange) {
 	e.publishMembers(c)
 	e.handleReloadActions(e.reload.core.Changing(c.Ring))
 	round := e.groups.Regular(c.Ring, c.Members)
-	e.handleGroupActions(round[:len(round)-1]) // omit this node's sync message, which holdSync sends
+	e.handleGroupActions(round[:len(round)-1]) // the last action is our sync message; holdSync sends that later
 	e.holdSync(c)
 }
 
-// send queues a ring packet for one node, or for all nodes if the destination is 0. A
-// packet for all nodes goes to the multicast group, if there is one. Each live node that
-// multicast does not reach gets a unicast copy. A node that is down is sent only hellos
-// and heartbeats until it answers.
+// The send method queues a ring packet for one node, or for all nodes if the destination is 0. A
+// packet for all nodes goes to the multicast group, if there is one. A unicast copy goes to each
+// live node that cannot be reached by multicast. Nodes that are down get no copy; they get only
+// hellos and heartbeats until they answer.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {

@@ -14,8 +14,8 @@ import (
 // An expiringArbiter is an [Arbiter] whose vote is valid for a limited time.
 type expiringArbiter interface {
 	// VoteExpired reports whether the device's vote has expired. It may be called from any
-	// goroutine. The result must be correct even if the Arbiter has not run since the process was
-	// paused.
+	// goroutine. The result must be correct immediately after the process resumes from a pause,
+	// even though the Arbiter's own goroutine has not run yet.
 	VoteExpired() bool
 }
 
@@ -102,10 +102,10 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView marks the previous ring's quorum view as inquorate. That view is still the
-// published view while the new ring synchronizes. The engine calls this method when this node does
-// not have the quorum device's vote. The call has no effect unless one of the two rings needs that
-// vote for quorum.
+// denyPreviousView withdraws quorum while a new ring is synchronizing. During that time, clients
+// still see the previous ring's quorum view, so the method marks that view as inquorate. The engine
+// calls it when this node lacks the quorum device's vote. It does nothing if neither the previous
+// ring nor the new ring needs that vote for quorum.
 func (e *Engine) denyPreviousView() {
 	if e.countedRing != e.ring && (e.votes.DeviceDecides(e.ringSet) || e.votes.DeviceDecides(e.countedSet)) {
 		e.arbitration.denied = true
@@ -120,9 +120,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether the published quorum view depends on a quorum device's vote
-// that can expire. It does nothing while a new ring synchronizes, because the previous view is then
-// still published.
+// trackDecisiveVote records whether quorum currently depends on a device vote that can expire. It
+// does nothing while a new ring is synchronizing, because clients then still see the previous
+// ring's quorum view.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return

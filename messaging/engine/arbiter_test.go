@@ -159,10 +159,12 @@ func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
 
 const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
 
-// Two nodes split, and the arbitration server votes for node 1. Node 1 then loses its connection to
-// the server and must drop the vote. The server moves the vote to node 2. At that time, node 2 is
-// still waiting for node 1's lease to expire, so wait_for_all does not hold node 2 back yet.
-func TestNodeThatLosesTheServerDropsItsVote(t *testing.T) {
+// Two nodes are partitioned from each other, and the arbitration server votes for node 1. Node 1
+// then loses its connection to the server, which moves the vote to node 2. Node 1 must drop the
+// vote, or both nodes would be quorate. The test cannot rely on wait_for_all to keep node 2
+// inquorate, because that option does not apply while node 2 is still waiting for node 1's lease to
+// expire.
+func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
 		if lease {
@@ -177,8 +179,9 @@ func TestNodeThatLosesTheServerDropsItsVote(t *testing.T) {
 	})
 }
 
-// Node 2 is shut down, and node 1 has quorum with the server's vote. A reload changes a
-// setting of the device and so replaces the device's client.
+// Node 2 is shut down, and node 1 keeps quorum with the arbitration server's vote. A reload then
+// changes a setting of the quorum device, which restarts the arbitration client. Node 1 must regain
+// quorum afterwards.
 func TestQuorumReturnsAfterReloadRestartsTheDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, replaced bool) {
 		w := newWitness()
@@ -279,7 +282,7 @@ func isQuorate(t *testing.T, l *conformance.Lab, id messaging.NodeID) bool {
 
 // When a reload stops a quorum device, the node must drop that device's vote. Nothing renews the
 // vote any more, so another partition can get it.
-func TestReplacedDeviceHasNoVote(t *testing.T) {
+func TestReplacingQuorumDeviceDropsItsVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
 		leaveWithTheVote(t, l, device)
@@ -298,7 +301,7 @@ func TestReplacedDeviceHasNoVote(t *testing.T) {
 
 // An expired vote must not give quorum, even before the quorum device has withdrawn it. After the
 // process has been paused, a client may read the quorum view before the device runs again.
-func TestExpiredVoteGivesNoQuorumBeforeItIsWithdrawn(t *testing.T) {
+func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
 		device.expired.Store(true)
@@ -311,15 +314,16 @@ func TestExpiredVoteGivesNoQuorumBeforeItIsWithdrawn(t *testing.T) {
 		if isQuorate(t, l, 1) {
 			t.Error("node 1 is quorate with an expired vote")
 		}
-		// The quorum watch has seen the vote expire. It must also see that the vote is renewed
-		// later.
+		// The quorum watch has already reported the expired vote. It must also report when the vote
+		// is renewed.
 		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
 		l.Await(1, true, 1)
 	})
 }
 
-// The server grants its vote and withdraws it again while node 1 waits for node 2's lease.
-func TestVoteWithdrawnDuringLeaseWaitEndsQuorum(t *testing.T) {
+// Node 1 is waiting for node 2's quorum lease to expire. Meanwhile, the arbitration server grants
+// its vote and withdraws it again.
+func TestQuorumEndsIfDeviceVoteIsWithdrawnWhileWaitingForLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")
 		splitInto(l, side{1}, side{2})

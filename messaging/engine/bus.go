@@ -23,17 +23,17 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxMemberBacklog limits the bytes that one group member may have waiting for the ring. A
-	// single message that is larger than the limit is accepted, but uses the whole allowance.
-	// Queued messages delay later messages, so the limit is only what the node can send in a few
+	// maxMemberBacklog limits the total size of one group member's messages that are waiting for
+	// the ring. A single larger message is accepted, but nothing else can be queued with it. Queued
+	// messages delay later messages, so the limit is small: about what the node can send in a few
 	// token visits.
 	maxMemberBacklog = 1 << 20
 	// maxWaiting limits the bytes that all group members together may have waiting for the ring. It
 	// leaves room for two messages of the maximum size. The limit matters while the ring is
 	// synchronizing or has lost the token, because all messages must then wait in the engine.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
-	// maxJoins limits how many join requests may be waiting for the ring. Each of them may
-	// be followed by a leave request.
+	// maxJoins limits how many join requests may be waiting for the ring. Leave requests need no
+	// limit of their own, because each one follows a join request.
 	maxJoins = cpg.MaxLocal
 	// sendOverhead is added to the size of each message when the message is counted
 	// against maxMemberBacklog and maxWaiting.
@@ -326,8 +326,9 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// An expired lease or device vote may be renewed before the engine publishes the loss of
-		// quorum. No new view would then wake this watch, so set a timer to check again.
+		// The lease or the device's vote has expired, but the engine has not published the loss of
+		// quorum yet. If the lease or vote is renewed first, the engine publishes nothing, and
+		// nothing would wake this watch. Set a timer to check again.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

@@ -80,9 +80,9 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether the machine's addresses have changed under the running daemon. It
-	// returns true if the machine has lost the addresses that the engine uses, and has the
-	// addresses that corosync.conf now lists. The function may be nil.
+	// Stranded reports whether the machine's addresses have changed while the daemon was running.
+	// It returns true if both conditions hold: the addresses that the engine uses are gone, and the
+	// machine has the addresses that corosync.conf now lists. The function may be nil.
 	Stranded func(context.Context) bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error

@@ -15,7 +15,7 @@ import (
 
 // If nodes hear each other but never reach consensus, the usual cause is a firewall. The
 // log says so once, after the fourth consecutive timeout.
-func TestRepeatedConsensusTimeoutsLogAWarning(t *testing.T) {
+func TestWarningIsLoggedAfterRepeatedConsensusTimeouts(t *testing.T) {
 	core, err := totem.New(totem.DefaultConfig(1, 3))
 	if err != nil {
 		t.Fatal(err)

@@ -55,7 +55,8 @@ type DeviceConfig struct {
 	// SyncTimeout limits how long a membership change waits for the quorum device when
 	// quorum depends on the device's vote.
 	SyncTimeout time.Duration
-	// Failover is how long a working device may need to vote for a new ring.
+	// Failover is the longest time that a healthy quorum device may take to vote after a ring
+	// change.
 	Failover time.Duration
 	// Key identifies the device's configuration. A reload replaces the device only if the
 	// key changes.
@@ -100,19 +101,20 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
 	a.lost = false
 	if e.votes.Hopeless(c.Members) || e.hasAllNodes(c.Members) {
-		a.after = 0 // no need to wait if the ring cannot be quorate or contains all nodes
+		a.after = 0 // skip the wait for leases if the ring cannot be quorate or has all nodes
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// If the device refused its vote for the previous ring, that refusal stays in effect.
-	// The published quorum view still describes an older ring, and the device may have
-	// given its vote to another partition since then.
+	// Do not clear a.denied here. If the device refused its vote for the previous ring, this node
+	// must stay inquorate. Clients still see the quorum view of an older ring, and the device may
+	// have given its vote to another partition since then.
 	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
 	a.holding = true
 	e.notifyArbiter()
 	if a.needsDevice {
-		// A device is silent until it has decided. The usual timeout would end the quorum of the previous
-		// view before that.
+		// The device does not renew its vote while it decides about the new ring. Allow it more
+		// time than usual. Otherwise the vote could time out first, and clients would see a loss of
+		// quorum.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 		if a.syncTimer != nil {
 			a.syncTimer.Stop()
@@ -216,7 +218,7 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	voteExpired := e.hasDecisiveVoteExpired() // read first, because it is reset after the view has changed
+	voteExpired := e.hasDecisiveVoteExpired() // check first: the engine clears this after it publishes a view
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {
 		v.Quorate = false

@@ -42,8 +42,8 @@ func (d *memoryDisk) Write(block int, data []byte) error {
 	return nil
 }
 
-// diskLab starts three nodes with a quorum disk that has two votes. Node 1 is the disk's leader.
-// Each node reads the disk later than the node before it, by the given lag.
+// diskLab starts three nodes with a quorum disk that has two votes. Each node opens the disk later
+// than the node before it, by the given lag. Node 1 is first and becomes the disk's leader.
 func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	t.Helper()
 	shared := &memoryDisk{data: make([]byte, disk.Used(3)*disk.BlockSize)}
@@ -68,7 +68,8 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	return l
 }
 
-// atEachPhase runs a scenario with several delays that are spread over a period.
+// atEachPhase runs a scenario five times, with delays that are spread evenly from zero up to the
+// given period.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
 	for i := range time.Duration(5) {
 		delay := period * i / 5
@@ -105,8 +106,9 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 	return &seen
 }
 
-// The disk's leader loses its network. It must not use the vote that it is about to give up,
-// because it would fence the majority, and the majority would stop its resources.
+// The node that leads the quorum disk is cut off from the other two nodes. It is about to lose the
+// disk's vote, and must not become quorate with that vote in the meantime. Otherwise it would fence
+// the other two nodes, and they would lose quorum and stop their resources.
 func TestIsolatedDiskLeaderDoesNotTakeQuorumFromTheMajority(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 100*time.Millisecond)
@@ -143,9 +145,10 @@ func TestDiskLeaderKeepsQuorumWhenAllOtherNodesFail(t *testing.T) {
 	})
 }
 
-// Nodes 1 and 2 depend on the disk's vote, and then the leader stops. The takeover can outlast
-// device.timeout, which counts from the last renewal of the vote.
-func TestQuorumThatDependsOnTheDiskSurvivesATakeover(t *testing.T) {
+// Nodes 1 and 2 need the disk's vote for quorum. Node 1, the disk's leader, then stops, and node 2
+// takes over as leader. Node 2 must keep quorum throughout, even if the takeover ends more than
+// device.timeout after the vote was last renewed.
+func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 	atEachPhase(t, 5*time.Second, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
 		l.Stop(3)
@@ -159,8 +162,10 @@ func TestQuorumThatDependsOnTheDiskSurvivesATakeover(t *testing.T) {
 	})
 }
 
-// If the returning node became the DC without quorum, it would stop the resources of the leader.
-func TestNodeThatRejoinsTheDiskLeaderSharesItsQuorum(t *testing.T) {
+// A node that rejoins the ring of the disk's leader must be quorate from its first view of that
+// ring. Otherwise it could become the DC without quorum and stop the resources that run on the
+// leader.
+func TestNodeIsQuorateAsSoonAsItRejoinsDiskLeader(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
 		l.Stop(3)

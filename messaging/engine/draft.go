@@ -141,7 +141,7 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	next, _ = next.Normalize()
 	now, want := e.votes.Result(), next.ExpectedVotes
-	// With two_node, a single-node cluster keeps quorum when a second node is added.
+	// Adding a second node is allowed if two_node is set, because the first node then keeps quorum.
 	if want <= now.ExpectedVotes || next.TwoNode && want == 2 {
 		return nil
 	}

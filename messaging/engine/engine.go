@@ -68,7 +68,7 @@ type Engine struct {
 	now            time.Duration // when the engine began to process the current event
 	pendingWakeups []*eventQueue // queues whose readers have not been woken yet
 	fan            []target      // cached recipients of the packets that the current step sends to all nodes
-	fanVital       bool          // the cached recipients were chosen for sending on all links
+	fanVital       bool          // the value of Engine.vital when Engine.fan was computed
 	one            []target      // reusable buffer for the paths to one node
 	out            []transport.Datagram
 	arena          []byte // backing memory for the encrypted packets in out

@@ -320,7 +320,7 @@ func TestNodesExchangeNamesWithoutNodelist(t *testing.T) {
 	})
 }
 
-func TestMetricsDescribeTheNode(t *testing.T) {
+func TestMetricsReportTheNodeState(t *testing.T) {
 	l := conformance.NewLab(t, 2)
 	l.StartAll()
 	t.Cleanup(l.StopAll)

@@ -61,7 +61,7 @@ func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bo
 
 // With 5,000 groups of three members, each group must see exactly one change when a member
 // joins, when a node fails, and when the node returns.
-func TestManyGroupsEachSeeMembershipChangesOnce(t *testing.T) {
+func TestEachOfManyGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -103,8 +103,8 @@ func TestManyGroupsEachSeeMembershipChangesOnce(t *testing.T) {
 			expectOneEvent(t, groups[id], func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonJoin, 0) })
 		}
 		expectOneEvent(t, back, func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonJoin, 0) })
-		// After a partition and a merge, the member leaves and joins with the reasons
-		// NodeDown and NodeUp.
+		// Partition node 3 and then reconnect it. Its members must leave with the reason NodeDown
+		// and rejoin with the reason NodeUp.
 		cut := conformance.AddrOf(3)
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == cut) != (dst == cut) })
 		l.Await(3, false, 3)

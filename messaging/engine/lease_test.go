@@ -109,7 +109,7 @@ func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
 }
 
 // An idle ring keeps its lease, and a clean leave or a join does not wait for the lease.
-func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
+func TestLeaseDoesNotDelayHealthyRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.Tune = func(c *engine.Config) { c.Lease = 900 * time.Millisecond }

@@ -3,12 +3,15 @@
 
 package engine
 
-// A portKeeper is a wire whose ports can stay open while a crashed daemon is restarted.
+// A portKeeper is a [transport.Wire] that can keep its UDP ports open while a crashed daemon is
+// restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful keeps the ports open after a crash if that makes the peers wait longer. With a
-// short token timeout, they wait longer for a closed port than for a silent node. They must never
-// wait less than that, because a node without fencing relies on the time to stop its resources.
+// keepPortsIfUseful decides whether this daemon's ports stay open if it crashes. Peers declare a
+// node dead after RefusedSilence if its port is closed, and after NodeLimit if the port is open but
+// silent. The method chooses whichever makes the peers wait longer. With a short token timeout,
+// that is the closed port. The peers must wait at least RefusedSilence, because a node without
+// fencing needs that time to stop its resources.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

@@ -146,7 +146,7 @@ func (b *brokenRing) Load() (uint64, error) { return 0, nil }
 func (b *brokenRing) Save(uint64) error { return errDisk }
 
 // An engine that stops with an error writes a recording.
-func TestFatalErrorWritesARecording(t *testing.T) {
+func TestRecordingIsWrittenAfterFatalError(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// If a node's own sync message was rejected, the node tries to rejoin after the delay
-// firstRetry. The delay doubles each time, up to lastRetry.
+// These constants control the backoff of a node whose own sync message was rejected. The node first
+// tries to rejoin after one second. The delay then doubles with each attempt, up to one minute.
 const (
 	firstRetry = time.Second
 	lastRetry  = time.Minute
@@ -59,9 +59,10 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event belongs to the synchronization of a ring. The engine must
-// discard such queued events when the next ring is installed. They can exist because one step can
-// both deliver the last sync message and install the next ring.
+// isSyncEvent reports whether an event belongs to the synchronization of a ring. When a new ring is
+// installed, any such events that are still queued are stale, and the engine must discard them.
+// This happens if a single step delivers the old ring's last sync message and also installs the new
+// ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

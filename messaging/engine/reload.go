@@ -23,9 +23,10 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is how long the old key and addresses are still accepted after a reload.
-	// After a failed reload, the new key and addresses are accepted for the same time.
-	// This lets a node rejoin if it was partitioned during the reload.
+	// Overlap is how long the old key and addresses are still accepted after a successful reload.
+	// It is also how long the new key and addresses are still accepted after a failed reload. A
+	// node that was partitioned during the reload may have reached the opposite result, and the
+	// overlap lets it rejoin.
 	Overlap = 10 * time.Second
 )
 

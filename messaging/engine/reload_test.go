@@ -169,8 +169,8 @@ func (l *fileLab) awaitExpectedVotes(votes uint32, ids ...messaging.NodeID) {
 	}
 }
 
-// reload requests a reload on a node. It retries if the node has not seen the previous
-// round end yet.
+// The reload method asks a node to reload the configuration. It retries a few times if that node is
+// still finishing the previous reload.
 func (l *fileLab) reload(id messaging.NodeID) error {
 	for tries := 0; ; tries++ {
 		_, err := l.Nodes[id].Bus.Reload(l.t.Context())
@@ -192,7 +192,7 @@ func awaitAll(l *fileLab, ids ...messaging.NodeID) {
 	}
 }
 
-func TestReloadAddsANode(t *testing.T) {
+func TestReloadAddsNewNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
@@ -215,7 +215,7 @@ func TestReloadAddsANode(t *testing.T) {
 	})
 }
 
-func TestReloadAddsASecondNode(t *testing.T) {
+func TestReloadAddsSecondNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := threeNodeConfig()
 		f.nodes = f.nodes[:1]
@@ -255,7 +255,7 @@ func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	})
 }
 
-func TestReloadDoesNotEndTwoNodeModeOnTheLastNode(t *testing.T) {
+func TestReloadCannotDisableTwoNodeModeIfQuorumWouldBeLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := threeNodeConfig()
 		f.nodes, f.pair = f.nodes[:2], true

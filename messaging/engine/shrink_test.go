@@ -36,8 +36,9 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// With uneven votes, the parser says that last_man_standing is disabled, and does not enable
-// wait_for_all. The cluster must not shrink then, because restarted nodes would form a second quorum.
+// If not every node has exactly one vote, the parser disables last_man_standing and therefore does
+// not enable wait_for_all. The engine must then not lower the expected votes either. Without
+// wait_for_all, restarted nodes could otherwise form a second quorate partition.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32
@@ -93,8 +94,9 @@ func (s *logSearch) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// An absent node still uses the old device, which no longer hears from the other nodes.
-func TestReplacingTheDeviceWhileANodeIsAbsentDrawsAWarning(t *testing.T) {
+// A reload replaces the quorum device while one node is absent. That node still uses the old device
+// and could get its vote, so the log must warn about a second quorate partition.
+func TestWarningIsLoggedIfDeviceIsReplacedWhileNodeIsAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}
 		l := votingLab(t, 2, lmsDevice, func(c *engine.Config) {

@@ -22,8 +22,9 @@ import (
 // A side is the set of nodes on one side of a network split.
 type side = []messaging.NodeID
 
-// withControl runs a scenario twice on simulated time. The control run passes false and omits the
-// condition under test. The second run passes true and includes that condition.
+// withControl runs a scenario twice on simulated time. The first run is a baseline: the scenario
+// receives false and omits the condition under test. In the second run, it receives true and
+// includes that condition.
 func withControl(t *testing.T, scenario func(t *testing.T, decisive bool)) {
 	t.Run("control", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, false) }) })
 	t.Run("fault", func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, true) }) })
@@ -73,8 +74,8 @@ func splitInto(l *conformance.Lab, sides ...side) {
 	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return where[src] != where[dst] })
 }
 
-// requireOneQuorateSide waits for a minute, so that no timeout is pending. It then fails if
-// nodes on different sides report quorum.
+// requireOneQuorateSide waits a minute for all timeouts to expire. It then fails the test if more
+// than one side of the partition has quorum. It does not fail if no side has quorum.
 func requireOneQuorateSide(t *testing.T, l *conformance.Lab, sides ...side) {
 	t.Helper()
 	time.Sleep(time.Minute)
@@ -105,7 +106,7 @@ func requireOneQuorateSide(t *testing.T, l *conformance.Lab, sides ...side) {
 }
 
 // With more than two nodes, two_node must have no effect, as the parser's warning promises.
-func TestTwoNodeHasNoEffectWithThreeNodes(t *testing.T) {
+func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	withControl(t, func(t *testing.T, twoNode bool) {
 		options := "wait_for_all: 1"
 		if twoNode {
@@ -117,8 +118,9 @@ func TestTwoNodeHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// Nodes 2, 3 and 4 lose node 1, so node 2 becomes the tie breaker. One of the three nodes is then
-// cut off before it receives the last sync message, and forms a ring with node 1.
+// Node 1 is partitioned from nodes 2, 3 and 4, which makes node 2 their tie breaker. One of those
+// three nodes is then cut off before it receives the last sync message, so it misses that change.
+// It forms a ring with node 1. At most one of the two halves may be quorate.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -154,9 +156,10 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	})
 }
 
-// Nodes 1, 2 and 3 of five are quorate. Node 3 moves to the side of nodes 4 and 5 just before
-// the last_man_standing window ends, so it misses the message that lowers the expected votes.
-func TestMissedLoweringDoesNotMakeTwoPartitionsQuorate(t *testing.T) {
+// In a five-node cluster, nodes 1, 2 and 3 form a quorate partition. Just before the
+// last_man_standing window ends, node 3 moves to the partition of nodes 4 and 5. Node 3 therefore
+// misses the message that lowers the expected votes. At most one partition may be quorate.
+func TestQuorumStaysUniqueIfNodeMissesReductionOfExpectedVotes(t *testing.T) {
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
 }
@@ -171,7 +174,8 @@ func testMissedLowering(t *testing.T, option string) {
 		splitInto(l, side{1, 2, 3}, side{4, 5})
 		l.Await(1, true, 1, 2, 3)
 		time.Sleep(quorum.DefaultWindow - 2*time.Millisecond)
-		// Send from node 1, because the last sender holds the token while the ring is idle.
+		// Send a message from node 1, so that node 1 holds the token. On an idle ring, the token
+		// stays with the last sender.
 		if err := g.Multicast(t.Context(), []byte("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -184,9 +188,10 @@ func testMissedLowering(t *testing.T, option string) {
 	})
 }
 
-// A cluster that may shrink to three nodes has grown to seven. It splits, and a node of the
-// minority is shut down cleanly.
-func TestCleanLeaveDoesNotMakeAMinorityQuorate(t *testing.T) {
+// A cluster has allow_downscale and expected_votes: 3, but runs seven nodes. It splits into four
+// and three nodes. One of the three is then shut down cleanly, which must not make the other two
+// quorate.
+func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
 	withControl(t, func(t *testing.T, clean bool) {
 		l := votingLab(t, 7, "allow_downscale: 1\nexpected_votes: 3\nwait_for_all: 0", nil)
 		splitInto(l, side{1, 2, 3, 4}, side{5, 6, 7})
@@ -201,7 +206,7 @@ func TestCleanLeaveDoesNotMakeAMinorityQuorate(t *testing.T) {
 }
 
 // The cluster shrinks from four nodes to one, and then all nodes return.
-func TestLastManStandingShrinksAndGrows(t *testing.T) {
+func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 4, "last_man_standing: 1\nauto_tie_breaker: 1", nil)
 		for id := messaging.NodeID(4); id > 1; id-- {

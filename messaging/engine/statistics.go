@@ -229,9 +229,9 @@ func (c *linkCounters) countersFor(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// recordFailures counts the packets that the kernel refused to send. Only path MTU probes can be
-// too large, because all other packets are split to fit. Such failures therefore count as probe
-// errors.
+// recordFailures stores the counts of packets that the kernel refused to send. Packets that were
+// too large are counted as errors of path MTU probes, because all other packets are split to fit
+// the path.
 func (c *linkCounters) recordFailures(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }

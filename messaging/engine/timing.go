@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// sampleInterval is the sampling interval for timing: only one in this many calls is timed.
-// Timing every call would be too expensive, because reading the clock costs about as much
-// as encrypting a small packet.
+// Only one in every sampleInterval calls is timed. Timing every call would be too expensive,
+// because reading the clock costs about as much as encrypting a small packet.
 const sampleInterval = 64
 
 // A timing accumulates the durations of calls. It is safe for concurrent use.

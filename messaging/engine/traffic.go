@@ -31,7 +31,7 @@ type trafficStats struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// These fields count the consensus timeouts and the send errors that occurred before the
+	// These fields hold the totals of consensus timeouts and of send errors at the time when the
 	// current ring was formed.
 	consensus, errors uint64
 	// services counts all delivered messages by kind. ownServices counts only the
@@ -103,9 +103,9 @@ func (e *Engine) warnIfTokenOverdue() {
 	t.warned = silence / every
 }
 
-// These are the numbers of consensus timeouts and of send errors that are tolerated since the last
-// ring was formed. Above either limit, corosync's tools suggest that a firewall or a broken network
-// card is the cause.
+// These constants limit the consensus timeouts and the send errors since the last ring was formed.
+// If either limit is exceeded, the engine sets the statistic firewall_enabled_or_nic_failure, as
+// corosync does.
 const (
 	maxGathers    = 3
 	maxSendErrors = 30

@@ -55,9 +55,9 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 }
 
 // excludeIncompatible handles a peer whose protocol version is too old or too new. It logs the
-// problem and tells the Totem state machine that the peer is down. A third node may be compatible
-// with both this node and the peer. The report makes that node form a ring with only one of the
-// two.
+// problem and tells the Totem state machine that the peer is down. This matters if a third node is
+// compatible with both this node and the peer. The third node learns that the two cannot
+// communicate, and forms a ring with only one of them.
 func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	why := e.versionMismatch(id)
 	if why == "" {

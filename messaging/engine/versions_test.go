@@ -46,7 +46,7 @@ func wantKeys(t *testing.T, l *conformance.Lab, id messaging.NodeID, prefix stri
 
 // Three nodes are upgraded one at a time. The ring uses the old protocol version until all
 // nodes support the new one.
-func TestARingIsUpgradedNodeByNode(t *testing.T) {
+func TestRingCanBeUpgradedNodeByNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		speak := withProtocolRanges(l)
@@ -113,7 +113,7 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 
 // Two nodes have no common version, and the third is compatible with both. As with a
 // broken link, the result is one stable ring of two nodes.
-func TestIncompatibleNodesNeverShareARing(t *testing.T) {
+func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

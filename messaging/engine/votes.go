@@ -272,9 +272,9 @@ func (e *Engine) publishView() {
 	e.notifyArbiter()
 }
 
-// publishVotes updates the cmap keys below runtime.votequorum. The key wait_for_all_status
-// is set only if the option is enabled, because clients infer the option from its
-// presence.
+// publishVotes updates the cmap keys below runtime.votequorum. It sets the key wait_for_all_status
+// only if wait_for_all is enabled, because clients take the key's existence to mean that the option
+// is enabled.
 func (e *Engine) publishVotes(r quorum.Result) {
 	const prefix = "runtime.votequorum."
 	bit := func(on bool) uint64 {

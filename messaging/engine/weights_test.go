@@ -27,7 +27,8 @@ func assignVotes(c *engine.Config, votes []uint32) {
 	c.Digest = sha256.Sum256(fmt.Append(nil, votes))
 }
 
-// reweighedLab starts a cluster with the first list of votes. A reload reads the second list.
+// reweighedLab starts a cluster whose nodes have the votes in the first list. A later reload
+// changes their votes to those in the second list.
 func reweighedLab(t *testing.T, before, after []uint32) *fileLab {
 	f := threeNodeConfig()
 	f.nodes = side{1, 2, 3, 4}[:len(before)]
@@ -65,8 +66,9 @@ func currentViewOf(t *testing.T, l *conformance.Lab, id messaging.NodeID) messag
 }
 
 // A reload moves one vote from node 1 to node 4 while all nodes are present. A minute later, nodes
-// 1 and 2 fail. Nodes 3 and 4 have three of five votes. The control starts with the final votes.
-func TestMajorityIsQuorateAfterReloadMovedAVote(t *testing.T) {
+// 1 and 2 fail. Nodes 3 and 4 then have three of the five votes and must be quorate. In the
+// baseline run, the nodes have their final votes from the start.
+func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 	withControl(t, func(t *testing.T, moved bool) {
 		before, after := []uint32{1, 1, 1, 2}, []uint32{1, 1, 1, 2}
 		if moved {
@@ -86,15 +88,17 @@ func TestMajorityIsQuorateAfterReloadMovedAVote(t *testing.T) {
 }
 
 // A reload moves two votes from node 3 to node 1 while all nodes are present. The expected votes
-// stay the same. Node 3 is cut off just before the last node agrees to the reload.
-func TestInterruptedReloadOfVotesLeavesOneQuorum(t *testing.T) {
+// stay the same. Node 3 is cut off just before the last node agrees to the reload, so it keeps the
+// old votes. At most one partition may be quorate.
+func TestQuorumStaysUniqueIfReloadOfVotesIsInterrupted(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
 		gate := l.gate(1)
 		asked := make(chan error, 1)
 		go func() { asked <- l.reload(1) }()
 		time.Sleep(500 * time.Millisecond)
-		// Send from node 1, because the last sender holds the token while the ring is idle.
+		// Send a message from node 1, so that node 1 holds the token. On an idle ring, the token
+		// stays with the last sender.
 		if _, err := l.Nodes[1].Bus.Join(t.Context(), "g"); err != nil {
 			t.Fatal(err)
 		}
@@ -112,9 +116,10 @@ func TestInterruptedReloadOfVotesLeavesOneQuorum(t *testing.T) {
 	})
 }
 
-// Nodes 1 and 3 are quorate. Node 3 restarts and joins node 2, whose votes it has not seen yet. The
-// lease must keep nodes 2 and 3 from being quorate before node 1 has lost quorum.
-func TestLeaseHoldsWithUnequalVotes(t *testing.T) {
+// Nodes 1 and 3 form a quorate partition. Node 3 then restarts and joins node 2, without knowing
+// yet how many votes node 2 has. Nodes 2 and 3 must not become quorate until node 1's quorum lease
+// has expired.
+func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}
 		if unequal {
@@ -143,7 +148,7 @@ func TestLeaseHoldsWithUnequalVotes(t *testing.T) {
 
 // All nodes start while the arbitration server is unreachable. As in corosync, wait_for_all waits
 // for all expected votes, including those of the device.
-func TestWaitForAllWaitsForTheDevice(t *testing.T) {
+func TestWaitForAllOptionAlsoWaitsForQuorumDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, unreachable bool) {
 		w := newWitness()
 		var restarted atomic.Bool

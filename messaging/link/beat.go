@@ -10,17 +10,17 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// The Hears flag means that the heartbeat's sender receives the recipient's packets on this
-	// link. The Well flag means that, in addition, almost none of the recipient's heartbeats are
-	// lost.
+	// The Hears flag is set if the sender of this heartbeat is receiving packets from the other
+	// node on this link. The Well flag is set if, in addition, the sender receives almost all of
+	// the other node's heartbeats.
 	Hears, Well bool
 	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
-	// Seq numbers the heartbeats on a link. It is 0 for probes that may exceed the path
-	// MTU.
+	// Seq is the heartbeat's sequence number on its link. It is 0 for a probe that may exceed the
+	// path MTU, so that losing the probe does not count against the link's quality.
 	Seq uint32
 	// Stamp is the sender's time in microseconds. In a reply to a probe, the Echo field repeats the
 	// probe's Stamp.

@@ -29,10 +29,10 @@ type Config struct {
 	// daemon is assumed to be dead. Any packet from the peer resets the count.
 	Refusals int
 	// RefusedSilence is how long a peer must be silent before "port unreachable" errors can mark
-	// the peer as down. Such an error shows that the daemon is gone but the machine is up. The
-	// node's resources are then still running, and systemd is about to restart the daemon. The
-	// value must therefore be longer than a restart takes. Requiring silence also keeps forged ICMP
-	// errors from taking down a live peer.
+	// the peer as down. Such an error means that the peer's daemon is gone but its machine is up.
+	// The peer's resources are then still running, and systemd is about to restart the daemon. The
+	// value must therefore leave enough time for that restart. The required silence also prevents
+	// forged ICMP errors from marking a live peer as down.
 	RefusedSilence time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
@@ -72,9 +72,9 @@ const (
 	intervalPercent = 12
 	minInterval     = 10 * time.Millisecond
 	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a
-	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval. A longer
-	// interval also delays failure detection, because NodeLimit includes one interval. NodeLimit
-	// must allow for a peer that was already idle when an outage began.
+	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval, because a
+	// longer interval delays failure detection. The reason is that NodeLimit includes one interval:
+	// a peer's last packet may already be that old when an outage begins.
 	singleLinkPercent     = 10
 	maxSingleLinkInterval = 250 * time.Millisecond
 )
@@ -211,9 +211,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// This is the time left in a grace period during which no peer is declared dead. The period
-	// starts when one peer is heard again after a silence of almost Config.NodeLimit. The other
-	// silent peers get this extra time because they may be about to return too.
+	// This field is the time left in a grace period during which no peer is declared dead. The
+	// period starts when a peer is heard again after being silent for almost Config.NodeLimit. That
+	// suggests that an outage is ending, so the other silent peers may be about to return too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -348,9 +348,9 @@ func (c *Core) Sent(peer messaging.NodeID, link int) {
 	}
 }
 
-// Settled reports whether the caller can skip two calls for a link to a peer. The first result
-// applies to [Core.Heard], and the second to [Core.Sent]. Each call can be skipped if it has
-// already been made since the last tick.
+// Settled reports whether [Core.Heard] and [Core.Sent], in that order, would have no effect for a
+// link to a peer. The caller can then skip those calls. Typically, only the first call after each
+// tick has an effect.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -413,9 +413,9 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 // network works.
 func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
 
-// shouldDelayPeerDown reports whether to postpone declaring a silent peer dead, because another
-// peer is also unusually silent or has only just been heard again. It prevents this
-// failure:
+// shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns true
+// if another peer is also unusually silent, or has only just been heard again. In both cases the
+// fault may be on this node. The delay prevents this failure:
 //
 //  1. Node 2 stops receiving. It last heard node 1 slightly earlier than node 3, so node 1 reaches
 //     the silence limit first. The difference may be 40 ms, or half a second while switches and

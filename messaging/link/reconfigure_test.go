@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestPeerIsDownAfterLastLinkRemoval(t *testing.T) {
+func TestPeerIsDownAfterItsLastWorkingLinkIsRemoved(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)

@@ -35,10 +35,10 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// heartbeatDivisor derives the arbitration client's default heartbeat interval from
-// quorum.device.timeout. The default timeout of 10 s gives an interval of 2 s. The client sends two
-// heartbeats per interval, and the server detects a dead node after 3 s. For comparison, corosync
-// sends a heartbeat every 8 s and detects a dead node after 12 s.
+// The arbitration client's default heartbeat interval is quorum.device.timeout divided by
+// heartbeatDivisor. The default timeout of 10 s gives an interval of 2 s. The client actually sends
+// two heartbeats per interval, and the server detects a dead node after 3 s. For comparison,
+// corosync sends a heartbeat every 8 s and detects a dead node after 12 s.
 const heartbeatDivisor = 5
 
 // configureArbitration configures the quorum lease, the tracking of expected votes, and
@@ -120,8 +120,9 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	})
 }
 
-// quorumHold returns how long a new ring may deliver nothing while it waits for the quorum device, or
-// for the quorum leases of lost nodes to expire.
+// quorumHold returns the longest time for which message delivery may pause after a ring change. A
+// new ring pauses while it waits for the quorum device, or for the quorum leases of lost nodes to
+// expire.
 func quorumHold(cfg *engine.Config) time.Duration {
 	lease := quorum.NewLease(cfg.Lease, 0)
 	return max(cfg.Lease+lease.Margin(), min(cfg.Device.Failover, cfg.Device.SyncTimeout))

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// The controller derives its watchdog's lease from this key.
-func TestQuorumHoldIsPublished(t *testing.T) {
+// The cmap key runtime.config.quorum.hold says how long message delivery may pause after a ring
+// change. The controller needs this value to compute its watchdog's lease.
+func TestMaximumDeliveryPauseIsPublishedInCmap(t *testing.T) {
 	const net = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 192.0.2.1\n}\n"
 	const disk = "device {\nmodel: disk\nvotes: 1\ndisk {\npath: /disk\n}\n"
 	for lines, want := range map[string]string{

@@ -301,8 +301,8 @@ const ipUDPHeaders = 48
 // maxPacket is the largest ring packet that fits the receive buffers.
 const maxPacket = 8192
 
-// extraTokenTimeouts is how many additional token timeouts a ring waits for the token as
-// long as all members are still sending heartbeats. With the default token timeout, the
+// extraTokenTimeouts extends the wait for a late token by this many token timeouts. The extension
+// applies only while all members are still sending heartbeats. With the default token timeout, the
 // total wait is close to corosync's default timeout.
 const extraTokenTimeouts = 2
 

@@ -125,7 +125,7 @@ func await(t testing.TB, n *realNode, members int) time.Duration {
 	}
 }
 
-func TestThreeNodesFormARingOverRealSockets(t *testing.T) {
+func TestThreeNodesFormRingOverRealSockets(t *testing.T) {
 	var nodes []*realNode
 	for id := 1; id <= 3; id++ {
 		nodes = append(nodes, startReal(t, 31, 3, id, 1, nil))
@@ -162,7 +162,7 @@ func TestThreeNodesFormARingOverRealSockets(t *testing.T) {
 	t.Logf("a node that comes back is in after %s", await(t, nodes[2], 3))
 }
 
-func TestNodesFormARingUsingBroadcast(t *testing.T) {
+func TestNodesFormRingUsingBroadcast(t *testing.T) {
 	text := confText(35, 3, " transport: udp\n interface {\n linknumber: 0\n mcastport: 15435\n broadcast: yes\n }\n")
 	var nodes []*realNode
 	for id := 1; id <= 3; id++ {

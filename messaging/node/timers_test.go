@@ -88,7 +88,7 @@ func TestHeartbeatFailuresOptionShortensTokenTimeout(t *testing.T) {
 	}
 }
 
-func TestTokenWarningIsAPercentageOfTheTokenTimeout(t *testing.T) {
+func TestTokenWarningIsPercentageOfTokenTimeout(t *testing.T) {
 	for lines, want := range map[string]time.Duration{"": 600 * time.Millisecond, " token: 3000\n token_warning: 50\n": 1500 * time.Millisecond, " token_warning: 0\n": 0} {
 		if cfg, _ := buildTestConfig(t, lines); cfg.TokenWarning != want {
 			t.Errorf("%q: %s, want %s", lines, cfg.TokenWarning, want)

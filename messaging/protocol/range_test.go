@@ -16,7 +16,7 @@ func genRange(t *rapid.T) Range {
 
 // If every pair of nodes is compatible, all nodes together must have a version in common.
 // The intersection of their ranges must end at the highest such version.
-func TestPairwiseCompatibleNodesShareAVersion(t *testing.T) {
+func TestPairwiseCompatibleNodesHaveCommonVersion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.SliceOfN(rapid.Custom(genRange), 1, 6).Draw(t, "nodes")
 		all, byTwos := nodes[0], true
@@ -43,7 +43,7 @@ func TestPairwiseCompatibleNodesShareAVersion(t *testing.T) {
 	})
 }
 
-func TestRefusalNamesTheNodeToUpgrade(t *testing.T) {
+func TestRefusalMessageSaysWhichNodeToUpgrade(t *testing.T) {
 	for _, c := range []struct {
 		ours, theirs Range
 		want         string

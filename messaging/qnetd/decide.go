@@ -34,9 +34,9 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// earliestGrant returns the earliest time at which the server may grant its vote. Until then,
-// another node may still be using an earlier vote. That includes a vote from before the server's
-// last restart.
+// earliestGrant returns the earliest time at which the server may grant its vote. Before that time,
+// another node may still be using a vote that it received earlier, possibly from before the server
+// restarted.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())

@@ -139,8 +139,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceUnauthenticated lets a client with a valid certificate take over its node ID. It
-// disconnects any client that uses the same node ID without such a certificate.
+// replaceUnauthenticated disconnects any client that uses the same node ID as cl but has not
+// presented the cluster's certificate. It does so only if cl has presented that certificate.
 func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {

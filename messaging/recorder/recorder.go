@@ -69,9 +69,10 @@ func New(size int) *Recorder {
 }
 
 // These constants let a segment grow beyond the configured size if its state snapshot is large, for
-// example because queues are full. Otherwise the large state would be copied constantly. The
-// segment may grow to snapshotFactor times the size of its snapshot. The growth stops at maxGrowth
-// times the configured size, so that a burst of large messages does not stay in memory for hours.
+// example because queues are full. Without the growth, segments would fill quickly, and each new
+// segment would copy the large state again. A segment may grow to snapshotFactor times the size of
+// its snapshot, but to no more than maxGrowth times the configured size. That limit keeps a burst
+// of large messages from staying in memory for hours.
 const (
 	snapshotFactor = 4
 	maxGrowth      = 2

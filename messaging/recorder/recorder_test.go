@@ -28,7 +28,7 @@ func event(head, body string) func([]byte) ([]byte, []byte) {
 
 // The most recent events must be kept in order with their times, together with the
 // state before the first of them.
-func TestARecordingHoldsTheNewestEvents(t *testing.T) {
+func TestRecordingContainsTheNewestEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := New(MinSegment)
 		type past struct {
@@ -76,7 +76,7 @@ func TestARecordingHoldsTheNewestEvents(t *testing.T) {
 	})
 }
 
-func TestANilRecorderRecordsNothing(t *testing.T) {
+func TestNilRecorderRecordsNothing(t *testing.T) {
 	var r *Recorder
 	if r.Due() {
 		t.Error("Due returned true")

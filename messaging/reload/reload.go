@@ -365,14 +365,15 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching reports whether a [Behind] action is still current. If so, this node must reread its
-// configuration file to catch up.
+// Catching reports whether this node still needs to catch up with the configuration that the
+// [Behind] action b named. If so, the caller must reread the node's configuration file.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }
 
-// Follow completes a [Behind] action with the result of rereading this node's configuration file.
-// It commits the file if the file matches the peer's newer configuration.
+// The Follow method finishes catching up with a missed reload. The caller passes the [Behind]
+// action and the result of rereading this node's configuration file. The file is applied if it
+// matches the peer's newer configuration.
 func (c *Core) Follow(b Behind, res Result) []Action {
 	if !c.Catching(b) {
 		return nil // a round or a ring change intervened

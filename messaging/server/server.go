@@ -104,7 +104,8 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if err := stream.Send(&pb.JoinResponse{Self: wire.FromMember(g.Self())}); err != nil {
 		return err
 	}
-	// This goroutine ends with the stream, at the latest when this function returns.
+	// The goroutine below ends when the stream ends, which is at the latest when this function
+	// returns.
 	ms := newMemberStream(stream)
 	go func() { cancel(serveRequests(ctx, ms, g)) }()
 	err = serveEvents(ctx, ms, g)

@@ -31,8 +31,7 @@ func (r *Record) Token(now time.Duration) {
 	r.last, r.waiting = now, true
 }
 
-// Break records that a ring has ended. The boolean parameter is true if the cause was a token
-// timeout.
+// Break records that a ring has ended. The late parameter is true if the cause was a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
 		r.abandonedGap = now - r.last
@@ -40,9 +39,9 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed records that a new ring has formed. The boolean parameter is true if every member of the
-// old ring is also in the new ring. In that case no node failed and the token was merely late, so
-// the wait that ended the old ring counts as a gap.
+// Formed records that a new ring has formed. The parameter named all is true if every member of the
+// old ring is also in the new ring. In that case no node failed, and the token was merely late. The
+// time that the old ring waited for the token then counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.abandonedGap > 0 && all {
 		r.addGap(now, r.abandonedGap)

@@ -85,7 +85,7 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 
 // The time between two rings normally does not count as a gap. It counts only if the old
 // ring was abandoned because of a late token and all of its members are in the new ring.
-func TestTokenTimeoutCountsAsAGapIfNoNodeDied(t *testing.T) {
+func TestTokenTimeoutCountsAsGapIfNoNodeDied(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		late, all bool

@@ -54,9 +54,9 @@ type Submit struct {
 }
 
 // A SuspectDown event reports peers that the link layer considers dead. Peers that went silent
-// together must be reported in one event. This matters if the local node has stopped receiving
-// altogether. If that node declared its peers dead one at a time, the remaining peers would believe
-// its first report and evict a healthy node.
+// together must be reported in one event, because the real fault may be that the local node
+// receives nothing. If the local node declared its peers dead one at a time, the remaining peers
+// would believe the first report and evict a healthy node.
 type SuspectDown struct{ Nodes []messaging.NodeID }
 
 // A SuspectCleared event reports that a node is reachable, either for the first time or again after

@@ -71,7 +71,7 @@ func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 
 // In a cluster of the maximum size, one half may be unable to hear the other. Computing
 // the best ring must be fast enough not to cause a token timeout.
-func TestChoosingTheBestRingIsFastInALargeCluster(t *testing.T) {
+func TestChoosingTheBestRingIsFastInLargeClusters(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
 		t.Fatal(err)

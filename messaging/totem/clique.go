@@ -27,9 +27,9 @@ import (
 // waits before it evicts a member in favor of a newcomer. The wait gives node 2 time to hear node 1
 // and withdraw its report.
 
-// minAdmissionWait delays evicting a member in favor of a joining node. The joining node
-// must have been unable to reach the member for this long, or for the token timeout if
-// that is longer.
+// minAdmissionWait is the minimum wait before a member is evicted to make room for a joining node
+// that cannot reach the member. The joining node must have been unable to reach the member for this
+// long, or for the token timeout if that is longer.
 //
 // The wait is needed because a node that was just plugged in reaches some neighbors later than
 // others. The kernel retries address resolution for each neighbor only once a second. The wait
@@ -209,10 +209,10 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// shouldDropMembers decides whether to believe a joining node that lists some members of this ring
-// as failed. It computes the best possible ring from the current members and the joining nodes. The
-// result is true if the best ring includes the local node, omits the listed members, and is better
-// than the current ring.
+// shouldDropMembers handles a joining node's claim that some members of this ring have failed. It
+// reports whether to accept the claim and drop those members. To decide, it computes the best
+// possible ring from the current members and the joining nodes. It accepts the claim if that ring
+// includes the local node, omits the accused members, and is better than the current ring.
 func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {

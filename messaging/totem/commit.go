@@ -32,17 +32,16 @@ func (c *Core) onCommit(ct *wire.Commit) {
 	if c.state == Gather {
 		c.observeRingSeq(ct.Ring.Seq)
 		if c.waitsForDisk(ct.Ring.Seq) {
-			return // the token will be retransmitted; the number may be durable by then
+			return // the ring number is not on disk yet; wait for the token's retransmission
 		}
 	}
 	full := ct.Filled == len(ct.Members)
 	switch {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
-		// The commit token lists exactly the members that this node had agreed to when the token
-		// was created. Accept the token even if more nodes have been discovered since then. Those
-		// nodes can join once the ring is installed. If this node refused the token, every member
-		// that has already committed would wait for a token timeout.
+		// Accept the commit token even if this node has discovered more nodes since the token was
+		// created. Those nodes can join once the ring is installed. If this node refused the token,
+		// every member that has already committed would wait for a token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)

@@ -40,10 +40,10 @@ type Config struct {
 	// layer reports a failure sooner, this timeout makes up most of the time needed to
 	// detect a dead node.
 	Token time.Duration
-	// Patience is extra time to wait for the token after the token timeout has expired. It applies
-	// only while all members are still reachable, so set it only if the caller reports silent nodes
-	// with [SuspectDown] events. The token is retransmitted during the extra time. Zero disables
-	// the extension.
+	// Patience is extra time to wait for the token after the token timeout has expired. The extra
+	// time applies only while no member has been reported silent. Set it only if the caller reports
+	// silent nodes with [SuspectDown] events. The token is retransmitted during the extra time.
+	// Zero disables the extension.
 	Patience time.Duration
 	// TokenRetransmit is how long to wait for evidence that the next member got the
 	// token before retransmitting it. If it is 0, it is set to
@@ -71,7 +71,7 @@ type Config struct {
 	// token timeout has also passed.
 	FailToReceive int
 	// SeqnoUnchanged is the number of token rotations without new messages after which the ring
-	// counts as idle. The node that sent the last message then holds the token. The default in
+	// counts as idle. On an idle ring, the most recent sender holds the token. The default in
 	// corosync is 30.
 	SeqnoUnchanged int
 	// Window limits the number of packets that all nodes together send in one token
@@ -85,7 +85,7 @@ type Config struct {
 	// MissCount is the number of token visits after which a missing message is
 	// requested. At least MissTime must also have passed.
 	MissCount int
-	// MissTime is the minimum age of a gap before retransmission is requested.
+	// MissTime is how long a message must have been missing before its retransmission is requested.
 	MissTime time.Duration
 	// NoHoldOnRetransmit keeps the token moving while messages are missing
 	// (cancel_token_hold_on_retransmit). If it is not set, a lost retransmission delays

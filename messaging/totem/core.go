@@ -75,11 +75,11 @@ type Core struct {
 	aruCount  int           // consecutive tokens whose Aru (all received up to) was stuck at this node's value
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
-	takesTurn bool          // exactly one foreign packet came between this node's last two
+	takesTurn bool          // another node sent exactly one packet between this node's last two packets
 	spoke     time.Duration // when this node last sent a message
 	stayEnd   time.Duration // deadline for keeping the token between messages
 	held      bool          // the token is held, here or by another node
-	wanted    bool          // a hold cancel was sent or arrived; do not hold the next token
+	wanted    bool          // a node has asked for the token, so do not hold the next token
 	stored    []byte        // the last token or commit token sent
 	storedTo  messaging.NodeID
 	storedSeq uint64        // Seq of the stored token

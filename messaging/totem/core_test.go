@@ -286,7 +286,7 @@ func TestLaterStepsDoNotOverwriteReturnedData(t *testing.T) {
 }
 
 // Check that a msgSet behaves like a plain map.
-func TestMessageSetBehavesLikeAMap(t *testing.T) {
+func TestMessageSetBehavesLikePlainMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newMsgSet(messaging.RingID{Rep: 1, Seq: 4})
 		start := rapid.SampledFrom([]uint64{0, 0xfffffe00, 1<<63 - 5000}).Draw(t, "start")

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// joinsBeforeAlone is how many join intervals a node waits before it forms a ring alone. The
-// first JOIN packet may be sent before the links are up, so the wait must allow for an
-// answer to the second one.
+// joinsBeforeAlone is how many join intervals a node waits before it forms a ring alone. One
+// interval is not enough, because the first JOIN packet may be sent before the links are up. The
+// second interval gives other nodes time to answer the second JOIN packet.
 const joinsBeforeAlone = 2
 
 // enterGather starts or restarts the negotiation of the next membership.
@@ -86,9 +86,9 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A node that has restarted has a higher ring number. Persist that number before
-		// interrupting the ring to admit the node. Nothing is lost by waiting, because the
-		// node keeps sending JOIN packets.
+		// A restarted node has a higher ring number, which this node must write to disk. Keep the
+		// current ring running until that write is done, and admit the node afterwards. Ignoring
+		// this JOIN packet is harmless, because the node keeps sending more.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) || !c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
@@ -151,10 +151,10 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// The sender is a newcomer and claims that members of this node's last ring have failed.
-		// Only a member of that ring may make such a claim, because a misinformed newcomer must not
-		// be able to evict members. The newcomer would keep repeating its claim, so leave the
-		// newcomer out of the ring for now.
+		// The sender was not in this node's last ring, but claims that members of that ring have
+		// failed. A misinformed newcomer must not be able to evict members, so its claim counts
+		// only if dropping them gives a better ring. That is not the case here. The newcomer would
+		// keep repeating its claim, so leave the newcomer out of the ring for now.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -193,9 +193,9 @@ func (c *Core) checkConsensus() {
 }
 
 // onConsensusTimeout marks the nodes that have not agreed to the membership as failed, and restarts
-// the membership negotiation. If all nodes have agreed, only the commit token is missing, so the
-// method first waits one token timeout for that token. The boolean parameter is true when that
-// second wait has expired too.
+// the membership negotiation. There is one exception. If all nodes have agreed and only the commit
+// token is missing, the method first waits one more token timeout. When that wait expires, the
+// method is called with the parameter named again set to true.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -340,7 +340,7 @@ func (c *Core) sendMergeDetect() {
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
 	if c.penalties.isAnyBlocked(c.now) {
-		return // do not invite a node that would be refused
+		return // a node is in backoff, and the announcement would invite it to merge
 	}
 	c.broadcastMergeDetect(false)
 }

@@ -15,7 +15,8 @@ import (
 //
 // While an evicted node is in backoff, the local node sends no merge detect packets. Such a packet
 // would make the evicted node try to merge. That attempt would time out, and the evicted node would
-// put the local node in backoff too. The two backoff periods might then never end at the same time.
+// put the local node in backoff too. The two nodes could then take turns refusing each other
+// forever.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction

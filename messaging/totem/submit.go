@@ -40,9 +40,9 @@ const (
 	maxQuickRun = 32
 )
 
-// Quick reports whether a new message would overtake the messages in the regular send queue. A
-// message may overtake them if it is small and if none of them has the same sender. The flow
-// parameter identifies the sender.
+// The Quick method reports whether a new message would overtake the messages in the regular send
+// queue. A small message may do so if its sender has no message in that queue. The flow parameter
+// identifies the sender.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)
@@ -156,9 +156,10 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// Do not start a merge because of a data packet from another ring. The packet may
-		// be stale, or may have come over a link that the other ring's representative does
-		// not have. Only the representative announces a ring; see sendMergeDetect.
+		// This data packet is from another ring, but it must not trigger a merge. The packet may be
+		// stale. Its sender may also be reachable while the other ring's representative is not, and
+		// a merge needs the representative. Only the representative's announcement triggers a
+		// merge; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

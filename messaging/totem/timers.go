@@ -23,9 +23,9 @@ const (
 // packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer holds the deadline of one protocol timer. The caller runs a real timer for it. The real
+// A timer holds the deadline of one protocol timer. The caller runs a real timer to match. The real
 // timer is restarted only when the deadline moves earlier, which saves two timer operations per
-// token. As a result, the real timer may expire before the deadline.
+// token. If the deadline moves later, the real timer therefore expires too early and is set again.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -99,9 +99,9 @@ func (c *Core) detectPause() {
 
 // When this process is paused, the token timeout is extended by the length of the pause. The
 // extension is limited to minPauseAllowance or one token timeout, whichever is longer. The limit is
-// generous because suspending or migrating a virtual machine stops it for seconds, possibly
-// together with all nodes on the same host. If the peers kept running instead, their packets reveal
-// that after the pause.
+// generous because suspending or migrating a virtual machine pauses it for seconds. The other nodes
+// may be paused too if they share the host. If they were not paused and have formed a new ring,
+// this node learns that from their packets when it resumes.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout by the time for which this process was paused,

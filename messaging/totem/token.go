@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Free a message only after two consecutive tokens have shown, in their Aru field, that
-		// every member has it. One token is not enough. A member may raise Aru without knowing that
-		// a later member is still missing messages. That later member lowers Aru again before the
-		// token returns.
+		// Free a message only after the Aru field of two consecutive tokens has shown that every
+		// member has the message. One token is not enough, because Aru can be too high for a while.
+		// A member may raise it without knowing that a member further along the ring is still
+		// missing messages. That member corrects Aru before the next token arrives here.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -97,12 +97,12 @@ func (c *Core) acceptToken(t *wire.Token) {
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
-// If two nodes send alternately, as with a request and its acknowledgement, the most recent sender
-// leaves the first hold to the other node, which is likely to send next.
+// Two nodes may send alternately, as with a request and its acknowledgement. The node that did not
+// send last is then likely to send next, so that node is the first to keep the token.
 //
-// The other nodes only record that the token may be held, so that they know to request the token
-// when they want to send. If only one node is sending (see Core.isSoleSender), that node keeps the
-// token without waiting for the ring to become idle.
+// Every other node forwards the token, but notes that some node may keep it. Such a node must
+// request the token when it wants to send. If only one node is sending (see Core.isSoleSender),
+// that node keeps the token without waiting for the ring to become idle.
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -155,9 +155,10 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations is how many idle rotations the token must make before it may be held while a
-// member is missing messages. A member requests a missing message only after a minimum delay. The
-// token must keep moving during that delay, which lasts many rotations on a fast network.
+// While a member is missing messages, no node may hold the token until it has made
+// lossyIdleRotations idle rotations. The reason is that a member waits briefly before it requests a
+// missing message, and it needs the token to make the request. On a fast network, that wait lasts
+// many rotations.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time
@@ -401,7 +402,8 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Another node may hold the token if no message has been sent yet, or after the first hold.
+	// Note whether the next nodes may hold the token. They may if no message has been sent on this
+	// ring yet, or if the ring has only just become idle.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
@@ -421,8 +423,9 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node must not keep the token as the sole sender when it arrives, because the request
-		// tells the other nodes that the token is moving.
+		// This node sent the last message, so it would normally keep the token when the token
+		// arrives. It must not do so now, because the request below makes the other nodes assume
+		// that the token is moving.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

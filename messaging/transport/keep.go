@@ -19,8 +19,8 @@ import (
 // sockets in systemd's file descriptor store. The ports then stay open for as long as systemd
 // intends to restart the daemon, and the peers wait as long as they do for any silent node.
 
-// KeepPorts sets whether the ports of the links that are in use stay open if this process dies.
-// It must be called again after [UDP.Switch]. Without systemd, it has no effect.
+// KeepPorts controls whether the ports of the active links stay open if this process dies. It must
+// be called again after [UDP.Switch]. Without systemd, it has no effect.
 func (u *UDP) KeepPorts(keep bool) {
 	for _, s := range u.socks {
 		if err := s.setKept(keep && !s.group && u.isInUse(s)); err != nil {
@@ -54,7 +54,8 @@ func storedName(at netip.AddrPort) string { return strings.ReplaceAll(at.String(
 // inheritedSockets holds the sockets that systemd has kept for this process, by their stored names.
 type inheritedSockets map[string]*os.File
 
-// inherit returns the sockets of the previous process. Only the first call finds any.
+// inherit returns the sockets that systemd has kept from the daemon's previous run. Later calls
+// return no sockets.
 func inherit() inheritedSockets { return fdstore.Inherit() }
 
 // take returns the inherited socket that is bound to an address, or nil if there is none.

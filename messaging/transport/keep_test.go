@@ -45,7 +45,7 @@ func listenAsSystemd(t *testing.T) func() (string, *os.File) {
 	}
 }
 
-func TestNextProcessReusesKeptPortWithoutOldPackets(t *testing.T) {
+func TestRestartedDaemonReusesSocketAndDiscardsOldPackets(t *testing.T) {
 	next := listenAsSystemd(t)
 	link := LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.1:0")}
 	log := slog.New(slog.DiscardHandler)
@@ -79,7 +79,8 @@ func TestNextProcessReusesKeptPortWithoutOldPackets(t *testing.T) {
 		t.Errorf("got packet %q, want the one that was sent after the restart", got)
 	}
 
-	// The link is not in use, as after a reload that has removed it.
+	// The link is staged but not used for sending, like a link that a reload has removed. Its
+	// socket must be removed from systemd's store.
 	second.KeepPorts(true)
 	if state, _ := next(); state != "FDSTOREREMOVE=1\nFDNAME="+storedName(link.Bind) {
 		t.Errorf("got notification %q, want the removal of the unused socket", state)

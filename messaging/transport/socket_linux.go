@@ -186,8 +186,8 @@ func groupJoinFunc(s *socket) func() error {
 	}
 }
 
-// isPendingICMPError reports whether an error may be caused by an ICMP error for an earlier
-// packet.
+// isPendingICMPError reports whether err may belong to an earlier packet. The kernel reports an
+// ICMP error on the next call that uses the socket.
 func isPendingICMPError(err error) bool {
 	return errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETUNREACH) ||
 		errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EPROTO) || errors.Is(err, unix.ENOPROTOOPT) || errors.Is(err, unix.EACCES)

@@ -27,8 +27,8 @@ const (
 	socketBytes = 8 << 20 // socket buffer size per direction
 	// sendTimeout limits how long a full socket may block the sender.
 	sendTimeout = 200 * time.Millisecond
-	// sendRetries limits how often a send is retried after an error that an earlier
-	// packet left on the socket.
+	// sendRetries limits how often a send is retried when it fails with an error that belongs to an
+	// earlier packet.
 	sendRetries = 4
 	// rejoinEvery is the interval at which multicast groups are rejoined, in case their
 	// interface was deleted and recreated.
@@ -71,7 +71,7 @@ type socket struct {
 	out      []message
 	runs     []packetRun
 	runIndex map[netip.AddrPort]int
-	// lastRun is the index of the packetRun that received the previous datagram.
+	// lastRun is the index of the packetRun to which the previous datagram was added.
 	lastRun int
 	segment bool // use segmentation offload
 	addrs   map[netip.AddrPort]socketName
@@ -168,10 +168,9 @@ type packetRun struct {
 	last    int // index of its last datagram in the batch
 }
 
-// Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay
-// in order and are sent together, so that the kernel can process them as one. A token is
-// always the last datagram of its batch, so Send serves the last datagram's destination
-// after all others.
+// Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order
+// and are sent together, so that the kernel can process them as one. The destination of the batch's
+// last datagram is served last. That datagram may be a token, which must not overtake the data.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -333,9 +332,9 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// The kernel also adds this error to the socket's error queue, where the error takes up
-		// receive buffer space. Wake the reading goroutine to drain that queue, because the kernel
-		// does not wake it.
+		// The kernel also adds this error to the socket's error queue, where it uses up receive
+		// buffer space. The kernel does not wake the reading goroutine for this error. Wake that
+		// goroutine here, so that it drains the queue.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
 		s.segment = false // the packets were not too big, so the device lacks offload

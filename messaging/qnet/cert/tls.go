@@ -48,8 +48,8 @@ func LoadNode(dir string) (*tls.Config, error) {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
-		// Skip the standard verification, because it ignores the common name, and the
-		// certificates of corosync's server have no other name. VerifyConnection verifies
+		// Skip Go's standard verification, which ignores the common name. A corosync-qnetd
+		// certificate has only a common name, so it would be rejected. VerifyConnection verifies
 		// the certificate instead.
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it
 		VerifyConnection: func(s tls.ConnectionState) error {

@@ -186,7 +186,7 @@ func replay(r *recorder.Recording, show func(Played)) (Report, error) {
 	return (&Player{Show: show}).Replay(r)
 }
 
-func TestAReplayEndsInTheSameState(t *testing.T) {
+func TestReplayEndsInTheRecordedState(t *testing.T) {
 	for _, size := range []int{0, recorder.MinSegment} {
 		l := makeRecording(t, size, 300)
 		r := parse(t, dump(l))
@@ -319,7 +319,7 @@ func TestIncompatibleRecordingIsRejected(t *testing.T) {
 	}
 }
 
-func TestEachRecordedEventHasATextDescription(t *testing.T) {
+func TestEachRecordedEventHasTextDescription(t *testing.T) {
 	var lines []string
 	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {
 		lines = append(lines, Text(r))

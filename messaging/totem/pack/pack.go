@@ -152,9 +152,9 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 			b = q.packWhole(b, msg)
 			continue
 		}
-		// Start to fragment a message only if the packet has enough room left to make a
-		// fragment worthwhile. The remainder of an already fragmented message is always
-		// sent, so that the receiver does not have to wait for it.
+		// Do not start to fragment a new message if the packet has too little room left for a
+		// useful fragment. This check does not apply to a message that is already partly sent,
+		// because the receiver is waiting for the rest.
 		if q.offset == 0 && room < capacity && room < MinCapacity {
 			break
 		}
@@ -185,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message from the queue. The parameter is how many of that message's bytes
-// are still included in the queue's byte count.
+// pop removes the first message from the queue. The rest parameter is the size of the part of that
+// message that has not been subtracted from the queue's byte count yet.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++

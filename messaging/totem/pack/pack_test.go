@@ -115,7 +115,7 @@ func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
 	})
 }
 
-func TestRestartedQueueResendsAPartlySentMessageInFull(t *testing.T) {
+func TestRestartedQueueResendsPartlySentMessageInFull(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue
@@ -166,7 +166,7 @@ func TestLostFragmentDropsWholeMessage(t *testing.T) {
 	})
 }
 
-func TestSmallMessagesShareAPacket(t *testing.T) {
+func TestSmallMessagesShareOnePacket(t *testing.T) {
 	var q Queue
 	for range 10 {
 		q.Push(Item{Body: []byte("0123456789")})
