@@ -191,7 +191,7 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// The Word method returns this node's sync message for the current synchronization round. The extra
+// Word returns this node's sync message for the current synchronization round. The extra
 // parameter is opaque data to include in the message. [Core.Regular] also returns a sync message. A
 // caller that delays sending that message should call Word to get an up-to-date one.
 func (c *Core) Word(extra []byte) *Submit {

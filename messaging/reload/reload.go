@@ -371,7 +371,7 @@ func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }
 
-// The Follow method finishes catching up with a missed reload. The caller passes the [Behind]
+// Follow finishes catching up with a missed reload. The caller passes the [Behind]
 // action and the result of rereading this node's configuration file. The file is applied if it
 // matches the peer's newer configuration.
 func (c *Core) Follow(b Behind, res Result) []Action {

@@ -40,7 +40,7 @@ const (
 	maxQuickRun = 32
 )
 
-// The Quick method reports whether a new message would overtake the messages in the regular send
+// Quick reports whether a new message would overtake the messages in the regular send
 // queue. A small message may do so if its sender has no message in that queue. The flow parameter
 // identifies the sender.
 func (c *Core) Quick(flow uint64, size int) bool {

@@ -155,7 +155,7 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// While a member is missing messages, no node may hold the token until it has made
+// While a member is missing messages, the token is not held until it has made
 // lossyIdleRotations idle rotations. The reason is that a member waits briefly before it requests a
 // missing message, and it needs the token to make the request. On a fast network, that wait lasts
 // many rotations.
