@@ -389,7 +389,12 @@ func (l *Node) isQuorateWithout(target string) bool {
 //
 // The exception is a node that has stayed in the ring with active resources. Its watchdog must be armed,
 // so the wait does not succeed until the ring has noticed the reset. Older releases expect that of every node.
+// A target of such a release is an exception too: it has no lease, and its controller feeds before it joins the group.
 func (l *Node) isUnattended(n *peer.Node) bool {
+	state := l.NodeState(n.UUID())
+	if fencing.Armed(state) > 0 && fencing.Lease(state) == 0 {
+		return false
+	}
 	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= recordsSince
 }
 
