@@ -37,6 +37,8 @@ type Core struct {
 	// No later message was delivered anywhere before that time. The time at which a message is read
 	// proves no such thing, because the controller may be working through a backlog.
 	votedAfter time.Duration
+	// replacesDCUntil is the end of this node's latest attempt to take the role from a DC of an older release.
+	replacesDCUntil time.Duration
 }
 
 // New returns a controller in the starting state.
@@ -65,6 +67,7 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		if c.dc != nil {
 			c.proceedAsDC()
 		}
+		c.replaceOlderDC()
 	}
 	return v.Take()
 }

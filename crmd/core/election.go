@@ -77,6 +77,7 @@ func (c *Core) ownVote() *wire.Vote {
 	default:
 		vote.Uptime, vote.DC = -1, false
 	}
+	c.preferOverOlderReleases(vote)
 	return vote
 }
 
@@ -244,4 +245,52 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 		c.dc = nil
 		v.Seen.IgnoreResults()
 	}
+}
+
+// With fencing and no-quorum-policy=freeze, a node without quorum starts nothing. The scheduler of an older release
+// does not know that: it would stop a resource in order to move it to such a node. Under those settings, an upgraded
+// node therefore takes the DC role from an older one. It does so through its vote, which all releases rank alike.
+
+const (
+	// frozenMovesSince is the first protocol version whose DC moves nothing in a frozen partition.
+	frozenMovesSince = 3
+	// preferredFeatureSet ranks a vote above those with a real feature set, because the lowest one wins.
+	// Only the election reads it. A join request carries the real value.
+	preferredFeatureSet = "0"
+)
+
+// outranksOlderReleases reports whether this node should be the DC rather than a node of an older release.
+func (c *Core) outranksOlderReleases() bool {
+	o := c.view.Options
+	return o.Text("no-quorum-policy") == "freeze" && o.Bool("stonith-enabled") && c.unfitReason() == ""
+}
+
+func (c *Core) followsOlderDC() bool {
+	version := c.view.Speakers.NewestOf(c.view.DC)
+	return c.dc == nil && version > 0 && version < frozenMovesSince
+}
+
+// preferOverOlderReleases adjusts this node's vote. The preference outlasts the round, because a DC that leaves
+// is replaced on the basis of the same votes.
+func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
+	// A node that has just booted is often the DC of its own ring. It must not interrupt the cluster's DC.
+	isNewcomer := c.dc != nil && !c.view.Settled
+	if !isNewcomer && c.outranksOlderReleases() {
+		vote.FeatureSet = preferredFeatureSet
+		// Only another incumbent can beat an incumbent.
+		vote.DC = vote.DC || c.followsOlderDC() && c.view.Now.Mono < c.replacesDCUntil
+	}
+}
+
+// replaceOlderDC starts an election if this node should take the role from the DC. It lets the DC finish its work
+// first, unless quorum is lost.
+func (c *Core) replaceOlderDC() {
+	v := c.view
+	isDue := v.Now.Mono >= c.replacesDCUntil && (c.dcState.Idle || !v.Quorum.Quorate)
+	if !isDue || !c.followsOlderDC() || !v.Election.Decided() || !c.node.Joined() || !c.outranksOlderReleases() {
+		return
+	}
+	c.replacesDCUntil = v.Now.Mono + handoverInterval
+	v.Log(step.Info, "taking the dc role from a node of an older release, because no-quorum-policy is freeze")
+	v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 }
