@@ -46,7 +46,7 @@ type fencingStatus struct {
 	// the machine is a healthy member with the current release. Until then, the partition
 	// with quorum cannot know that the machine has been upgraded.
 	lacksWatchdog bool
-	// armedWithQuorum is set once the machine has fed its watchdog in a partition with quorum.
+	// armedWithQuorum is set once the machine has fed its watchdog in a working ring with quorum.
 	// Before that, the cluster cannot have a record of the watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running

@@ -284,7 +284,7 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 	if timeout == 0 {
 		return
 	}
-	if m.bus.running() && m.bus.quorate() {
+	if m.bus.isWorking() && m.bus.quorate() {
 		m.fencingStatus.armedWithQuorum = true
 	}
 	if m.isHealthy() {
