@@ -122,6 +122,7 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 			then(cib.Version{}, err)
 			return
 		}
+		then = l.withErasureNotice(l.history.Resource(rsc), then)
 		l.history.Forget(rsc)
 		running := l.runningOps(rsc)
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
@@ -138,6 +139,26 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 		l.ownWrite(req, then)
 	}
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
+}
+
+// withErasureNotice extends a write callback so that it tells the DC that a resource's last operation has ended.
+// A DC whose CIB daemon is down sees neither the result nor its deletion. It would record a timeout, which
+// for a stop means fencing. A DC that has seen the result ignores the notice.
+//
+// A migrate_to is left to time out, because the record of that timeout makes the scheduler check the target.
+func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, error)) func(cib.Version, error) {
+	if r == nil {
+		return then
+	}
+	last := r.Last()
+	key := document.Get(last, "transition-key")
+	if !isOrderedByDC(key) || history.IsPending(last) || document.Get(last, "operation") == "migrate_to" {
+		return then
+	}
+	return func(v cib.Version, err error) {
+		l.ack(key, "the operation has ended, and its result was erased", v)
+		then(v, err)
+	}
 }
 
 // invokeOp runs an operation of a resource agent.
