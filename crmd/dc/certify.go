@@ -71,7 +71,8 @@ func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind,
 		return certificate.NeverRan, ""
 	case !history.Runs(last) && document.Get(last, "operation") == "monitor":
 		return certificate.Probed, document.Get(last, "call-id")
-	case !history.Runs(last):
+	case !history.Runs(last), history.IsHandover(last):
+		// The source of a migration may still run the resource, but must not keep migrate_from from taking it.
 		return certificate.Stopped, document.Get(last, "call-id")
 	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationWaitLeft(ce.Cluster) == 0:
 		return certificate.LeaseExpired, ""

@@ -60,7 +60,7 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	}
 	var devices []string
 	for r := range document.All(state, "lrm_resource") {
-		if !history.Runs(history.Last(r)) {
+		if !history.MayRun(r) {
 			continue
 		}
 		if document.Get(r, "class") != "stonith" {

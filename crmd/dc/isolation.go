@@ -37,7 +37,7 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 	wait := estimateStops(state)
 	for r := range document.All(state, "lrm_resource") {
 		// The node stops the resources in its guests before it stops the guests.
-		if history.AgentOf(r).IsConnection() && document.Get(r, "container") != "" && history.Runs(history.Last(r)) {
+		if history.AgentOf(r).IsConnection() && document.Get(r, "container") != "" && history.MayRun(r) {
 			wait += estimateStops(v.NodeState(document.ID(r)))
 		}
 	}

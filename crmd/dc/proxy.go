@@ -61,7 +61,7 @@ func showsActivity(report *wire.JoinConfirm) bool {
 		return false
 	}
 	for r := range document.All(lrm, "lrm_resource") {
-		if history.Runs(history.Last(r)) {
+		if history.MayRun(r) {
 			return true
 		}
 	}

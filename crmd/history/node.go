@@ -53,7 +53,20 @@ type Resource struct {
 
 // Active reports whether the resource may be running, according to its last one-shot
 // operation.
-func (r *Resource) Active() bool { return Runs(r.Last()) }
+func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) }
+
+// MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
+func MayRun(rsc *etree.Element) bool { return mayRun(AgentOf(rsc), Last(rsc)) }
+
+// mayRun is like [Runs], but knows that the source of a migration gives up a connection in migrate_to.
+func mayRun(agent lrmd.Agent, last *etree.Element) bool {
+	return Runs(last) && (!agent.IsConnection() || !IsHandover(last))
+}
+
+// IsHandover reports whether a record shows a successful migrate_to.
+func IsHandover(record *etree.Element) bool {
+	return document.Get(record, "operation") == "migrate_to" && document.Get(record, "rc-code") == "0"
+}
 
 // Probed reports whether the history is based on a probe, or on another result that shows the state
 // of the resource. It returns false if r is nil.
@@ -95,7 +108,8 @@ func newestRecord(records ...*etree.Element) (last *etree.Element) {
 }
 
 // Runs reports whether a resource may be running, given the record of its last one-shot
-// operation. It returns false if there is no record, and true after an inconclusive probe.
+// operation. It returns false if there is no record, and true after an inconclusive probe. It also
+// returns true after a successful migrate_to, because an agent may do all of its work in migrate_from.
 func Runs(last *etree.Element) bool {
 	if last == nil {
 		return false
@@ -104,8 +118,6 @@ func Runs(last *etree.Element) bool {
 	switch document.Get(last, "operation") {
 	case "stop":
 		return rc != "0" && document.Get(last, "known-active") != "false"
-	case "migrate_to":
-		return rc != "0"
 	case "monitor":
 		// A pending reload is recorded as a monitor, like a probe. Unlike a probe, it
 		// expects the exit code for success.

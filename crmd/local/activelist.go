@@ -55,7 +55,7 @@ func (l *machine) shownAsActive() map[string]bool {
 		shown[e.ID] = true
 	}
 	for r := range document.All(lrm, "lrm_resource") {
-		if history.Runs(history.Last(r)) {
+		if history.MayRun(r) {
 			shown[document.ID(r)] = true
 		}
 	}

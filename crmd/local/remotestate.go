@@ -66,7 +66,7 @@ func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 		return false
 	}
 	return !slices.ContainsFunc(mayBeRunning(r.name, snap), func(rsc string) bool {
-		return history.Runs(history.Last(l.HistoryOf(r.name, rsc)))
+		return history.MayRun(l.HistoryOf(r.name, rsc))
 	})
 }
 

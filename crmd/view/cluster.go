@@ -217,7 +217,7 @@ func (c *Cluster) UUID() string { return strconv.FormatUint(uint64(c.Cfg.Self), 
 // Runs reports whether the CIB shows a resource that is or may be active on a node.
 func (c *Cluster) Runs(uuid string) bool {
 	for r := range document.All(c.NodeState(uuid), "lrm_resource") {
-		if history.Runs(history.Last(r)) {
+		if history.MayRun(r) {
 			return true
 		}
 	}

@@ -60,7 +60,7 @@ func isConnection(resources, primitive *etree.Element) bool {
 // Holders returns the members on which the connection to a remote node is or may be active.
 func (c *Cluster) Holders(remote string) []*peer.Node {
 	return slices.DeleteFunc(c.Peers.All(), func(n *peer.Node) bool {
-		return !n.Online() || !history.Runs(history.Last(c.HistoryOf(n.UUID(), remote)))
+		return !n.Online() || !history.MayRun(c.HistoryOf(n.UUID(), remote))
 	})
 }
 

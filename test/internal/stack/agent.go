@@ -249,6 +249,10 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 		return outcome.OK
 	case "monitor":
 		return r.monitor(s)
+	case "migrate_from":
+		if r.spec.line.has("pull") && !s.active() {
+			return r.migrateService(r.w.machine(r.op.Params["CRM_meta_migrate_source"]), r.m)
+		}
 	}
 	if !s.active() {
 		return outcome.NotRunning
@@ -262,7 +266,9 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 	case "demote":
 		s.promoted = false
 	case "migrate_to":
-		return r.migrateService(s)
+		if !r.spec.line.has("pull") {
+			return r.migrateService(r.m, r.w.machine(r.op.Params["CRM_meta_migrate_target"]))
+		}
 	}
 	return outcome.OK
 }
@@ -320,16 +326,20 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 }
 
 // migrateService moves a service to the target of a live migration, as a hypervisor does. It needs
-// only the target machine, not the cluster software there.
-func (r *agentRun) migrateService(s *service) lrmd.ExitCode {
-	target := r.w.machine(r.op.Params["CRM_meta_migrate_target"])
-	if target == nil || !target.on || target.bootedAt > r.began {
+// only the machine at the other end, not the cluster software there.
+func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
+	peer := target
+	if target == r.m {
+		peer = source
+	}
+	if peer == nil || !peer.on || peer.bootedAt > r.began || peer.frozen > 0 || peer.side != r.m.side {
 		return outcome.GenericError
 	}
-	if target.frozen > 0 || target.side != r.m.side || target.services[s.name].active() {
+	s := source.services[r.op.Resource]
+	if !s.active() || target.services[s.name].active() {
 		return outcome.GenericError
 	}
-	delete(r.m.services, s.name)
+	delete(source.services, s.name)
 	s.forgotten = true
 	target.services[s.name] = s
 	r.w.logf(target, "agent: %s has arrived", s.name)

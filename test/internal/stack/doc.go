@@ -40,7 +40,8 @@
 //	remote    reconnect (the remote node is called "far")
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
-//	          and the name of an action with the time that it takes
+//	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
+//	          of an action with the time that it takes
 //
 // These steps are faults:
 //
