@@ -342,6 +342,7 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	delete(source.services, s.name)
 	s.forgotten = true
 	target.services[s.name] = s
+	target.fencingStatus.needsTicket = target.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
 	r.w.logf(target, "agent: %s has arrived", s.name)
 	return outcome.OK
 }
