@@ -51,6 +51,13 @@ type watchdog struct {
 	// continues the wait, because a target may need more time than one attempt allows.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view that the waits last saw
+	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
+}
+
+// A watchdogReport is the state of a watchdog as a node_state element shows it.
+type watchdogReport struct {
+	armed, lease time.Duration
+	note         string
 }
 
 // isBeingFenced reports whether this node has stopped feeding its watchdog on the order of a DC.
@@ -229,17 +236,20 @@ func (l *Node) Fed(ev step.Fed) {
 // node's watchdog.
 func (l *Node) publishWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
-	var armed, lease time.Duration
+	want := watchdogReport{note: w.note}
 	if w.armed > 0 && !l.isDetaching() {
-		armed, lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
+		want.armed, want.lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
 	}
-	if fencing.Armed(state) == armed && fencing.Lease(state) == lease && document.Get(state, fencing.WatchdogNote) == w.note {
+	shown := watchdogReport{fencing.Armed(state), fencing.Lease(state), document.Get(state, fencing.WatchdogNote)}
+	// An earlier write may still be on its way, and would replace what the CIB shows now.
+	if shown == want && (w.published == nil || *w.published == want) {
 		return true
 	}
 	if l.joined > 0 && len(l.writes) < maxHeld {
+		w.published = &want
 		l.ownWrite(statusUpdate(document.New("node_state", "id", l.uuid, "uname", l.name,
-			fencing.WatchdogTimeout, strconv.Itoa(int(armed.Seconds())), fencing.WatchdogNote, w.note,
-			fencing.WatchdogLease, strconv.FormatInt(lease.Milliseconds(), 10))), nil)
+			fencing.WatchdogTimeout, strconv.Itoa(int(want.armed.Seconds())), fencing.WatchdogNote, w.note,
+			fencing.WatchdogLease, strconv.FormatInt(want.lease.Milliseconds(), 10))), nil)
 	}
 	return false
 }
