@@ -24,8 +24,9 @@ type unit struct {
 	hasJob      bool // a job is queued or running
 	abandoned   bool // the unit is not active, but processes that systemd should have ended still run
 	// The remaining fields are set only if the unit is not active.
-	killMode  string
-	survivors []uint32 // the PIDs of all remaining processes
+	killMode     string
+	survivors    []uint32 // the PIDs of all remaining processes
+	stoppingPart string   // a part of the unit that is still stopping
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -97,6 +98,11 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	if typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded" {
 		if err := conn.readSurvivors(ctx, name, typ, &u); err != nil {
 			return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
+		}
+	}
+	if u.active == "inactive" || u.active == "failed" {
+		if u.stoppingPart, err = conn.stoppingPart(ctx, partsOf(p)); err != nil {
+			return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}
 	return u, nil

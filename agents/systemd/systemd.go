@@ -24,6 +24,8 @@ var ErrNotFound = errors.New("systemd: no such unit")
 
 var errAbandoned = errors.New("the unit is not active, but its processes are still running")
 
+var errPartStopping = errors.New("a part of the unit is still stopping")
+
 const (
 	// queryTimeout limits a request that has no timeout of its own.
 	queryTimeout = 10 * time.Second
@@ -145,6 +147,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 
 // causeOfTimeout returns the part of an exit reason that explains a timeout, with a leading colon.
 func causeOfTimeout(reason string) string {
+	if strings.HasPrefix(reason, errPartStopping.Error()) {
+		return ": " + reason
+	}
 	for _, cause := range []error{errReplyLost, errAbandoned} {
 		if strings.Contains(reason, cause.Error()) {
 			return ": " + cause.Error()
@@ -265,7 +270,7 @@ func isActive(u unit) bool {
 // isStopped reports whether a unit is not running and will not start. A unit stays inactive
 // while its start job waits for other units, and that job outlives the client that queued it.
 func isStopped(u unit) bool {
-	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned
+	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned && u.stoppingPart == ""
 }
 
 // waitUntilSettled waits until a unit is either active or stopped, and returns its state.
@@ -280,6 +285,9 @@ func (c *Class) waitUntilSettled(ctx context.Context, name string) (unit, error)
 		}
 		if u.abandoned {
 			return u, errAbandoned
+		}
+		if u.stoppingPart != "" {
+			return u, fmt.Errorf("%w: %s", errPartStopping, u.stoppingPart)
 		}
 		return u, ctx.Err()
 	}

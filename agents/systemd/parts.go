@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	sd "github.com/coreos/go-systemd/v22/dbus"
+)
+
+// A unit such as postgresql.service or a target may run nothing itself. Its parts do the work: the units
+// that name it in PartOf=. systemd stops them too, but completes the unit's own job without waiting for them.
+
+// partsOf returns the names of a unit's direct parts, given the unit's properties.
+func partsOf(properties map[string]any) []string {
+	parts, _ := properties["ConsistsOf"].([]string)
+	others, _ := properties["PropagatesStopTo"].([]string)
+	return slices.Concat(parts, others)
+}
+
+// stoppingPart returns the name of a unit that is still stopping, or "". It searches the given parts
+// and their own parts.
+func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, error) {
+	if len(parts) == 0 {
+		return "", nil
+	}
+	for i := 0; i < len(parts); i++ {
+		p, err := c.GetUnitPropertiesContext(ctx, parts[i])
+		if err != nil {
+			return "", err
+		}
+		parts = append(parts, slices.DeleteFunc(partsOf(p), func(name string) bool { return slices.Contains(parts, name) })...)
+	}
+	states, err := c.ListUnitsByNamesContext(ctx, slices.Concat(parts, strings.Fields(managerUnits)))
+	return firstStopping(states), err
+}
+
+// firstStopping returns the name of the first part that is stopping, or "". The list also has the states of
+// the cluster's own units. While one of those has a job, a stop job that has not begun does not count,
+// because that job may be waiting for the cluster to stop.
+func firstStopping(states []sd.UnitStatus) string {
+	isManager := func(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
+	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool { return isManager(s) && s.JobType != "" })
+	for _, s := range states {
+		if !isManager(s) && (s.ActiveState == "deactivating" || s.JobType == "stop" && !clusterStopping) {
+			return s.Name
+		}
+	}
+	return ""
+}
