@@ -155,6 +155,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	if _, mounted := mountAt(list, f.dir); mounted {
+		c.claimDisk(f, list)
 		return agents.OK
 	}
 	if hidden := mountsUnder(list, f.dir); len(hidden) > 0 {
@@ -172,6 +173,9 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	if out, err := runCommand(ctx, "mount", f.mountArgs()...); err != nil {
 		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
+	}
+	if list, err := readMounts(); err == nil { // Otherwise the next monitor claims the disk.
+		c.claimDisk(f, list)
 	}
 	return agents.OK
 }

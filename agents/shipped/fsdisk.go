@@ -4,7 +4,6 @@
 package shipped
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -23,25 +22,29 @@ import (
 type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
-	// wasMounted is set if this stop found the file system mounted. Otherwise something else, such
+	root   string // the directory of the file system that the resource has claimed, or ""
+	// wasMounted is set if the resource has the disk mounted or claimed. Otherwise something else, such
 	// as a volume group, may be what keeps the device busy.
 	wasMounted bool
 }
 
 // findDisk returns the disk of a file system, or nil if it has none of its own. The file system need not
 // be mounted, because an interrupted stop may have left copies behind.
-func (f filesystem) findDisk(list []mount) *disk {
+func (c *Call) findDisk(f filesystem, list []mount) *disk {
 	if f.isBindMount() || f.isVirtual() {
 		return nil
 	}
-	if m, mounted := mountAt(list, f.dir); mounted && m.holdsDisk() {
+	m, mounted := mountAt(list, f.dir)
+	if d := c.claimedDisk(f); d != nil {
+		if mounted && d.isSourceOf(m) {
+			d.device = m.device // For Btrfs, this is not the number of the disk.
+		}
+		return d
+	}
+	if mounted && m.holdsDisk() {
 		return &disk{file: m.source, device: m.device, wasMounted: true}
 	}
-	file := cmp.Or(f.udevLink(), f.device)
-	if device := blockDevice(file); device != "" {
-		return &disk{file: file, device: device}
-	}
-	return nil
+	return f.configuredDisk()
 }
 
 // blockDevice returns the major:minor of a block device file, or "" for any other path.

@@ -28,8 +28,9 @@ func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 	}
 	m, mounted := mountAt(list, f.dir)
 	if !mounted {
-		return agents.NotRunning
+		return c.checkReleased(f, list)
 	}
+	c.claimDisk(f, list)
 	switch level := c.Getenv("OCF_CHECK_LEVEL"); level {
 	case "", "0":
 		return agents.OK
@@ -44,6 +45,19 @@ func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	return agents.OK
+}
+
+// checkReleased returns the monitor's result for a file system that is gone from its mount point.
+func (c *Call) checkReleased(f filesystem, list []mount) agents.ExitCode {
+	d := c.claimedDisk(f)
+	if d == nil {
+		return agents.NotRunning
+	}
+	if d.isHeld(list) {
+		return c.fail(agents.GenericError, "%s is no longer mounted on %s, but is still in use on this node", d.file, f.dir)
+	}
+	c.dropClaim()
+	return agents.NotRunning
 }
 
 // ioBlockSize is the size and alignment of the monitor's reads and writes. It is valid for

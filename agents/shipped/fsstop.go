@@ -47,7 +47,8 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	d := f.findDisk(list)
+	c.claimDisk(f, list) // for the repetition of this stop
+	d := c.findDisk(f, list)
 	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {
 		busy, err := c.unmountEverywhere(ctx, f, d)
@@ -55,6 +56,7 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 			return c.fail(agents.GenericError, "%v", err)
 		}
 		if busy == nil {
+			c.dropClaim()
 			return agents.OK
 		}
 		c.printExitReason("%s", busy.reason)
@@ -80,6 +82,13 @@ func (c *Call) unmountEverywhere(ctx context.Context, f filesystem, d *disk) (*b
 	busy, err := c.unmountAll(ctx, f)
 	if busy != nil || err != nil || d == nil {
 		return busy, err
+	}
+	list, err := readMounts()
+	if err != nil {
+		return nil, err
+	}
+	if busy := f.unmountEach(ctx, d.claimedMounts(list)); busy != nil {
+		return busy, nil
 	}
 	why, err := d.release()
 	if why == "" {

@@ -219,18 +219,17 @@ func (u usageCheck) contains(path string) bool {
 	return path == u.dir || strings.HasPrefix(path, u.dir+"/")
 }
 
+// isOnDevice reports whether a link in /proc leads to one of the mounted file systems.
+func (u usageCheck) isOnDevice(link string) bool {
+	dev, ok := deviceNumber(link)
+	return ok && u.devices[dev]
+}
+
 // isUsedBy reports whether the process with the given /proc directory uses the mount.
 func (u usageCheck) isUsedBy(proc string, sameNamespace bool) bool {
 	at := func(link string) bool {
 		p, err := os.Readlink(link)
-		if err != nil || !u.contains(p) {
-			return false
-		}
-		if sameNamespace {
-			return true
-		}
-		dev, ok := deviceNumber(link)
-		return ok && u.devices[dev]
+		return err == nil && u.contains(p) && (sameNamespace || u.isOnDevice(link))
 	}
 	for _, l := range []string{"cwd", "root", "exe"} {
 		if at(filepath.Join(proc, l)) {
@@ -244,18 +243,24 @@ func (u usageCheck) isUsedBy(proc string, sameNamespace bool) bool {
 			}
 		}
 	}
-	return sameNamespace && u.hasMappedFile(proc)
+	return u.hasMappedFile(proc, sameNamespace)
 }
 
 // hasMappedFile reports whether the process has memory-mapped a file on the mount.
-func (u usageCheck) hasMappedFile(proc string) bool {
+func (u usageCheck) hasMappedFile(proc string, sameNamespace bool) bool {
 	b, err := os.ReadFile(filepath.Join(proc, "maps"))
 	if err != nil {
 		return false
 	}
 	for line := range strings.Lines(string(b)) {
 		i := strings.IndexByte(line, '/')
-		if i >= 0 && u.contains(strings.TrimSuffix(strings.TrimSpace(line[i:]), " (deleted)")) {
+		if i < 0 || !u.contains(strings.TrimSuffix(strings.TrimSpace(line[i:]), " (deleted)")) {
+			continue
+		}
+		// The entries of map_files are named by the address range, without its leading zeros.
+		var from, to uint64
+		_, _ = fmt.Sscanf(line, "%x-%x", &from, &to)
+		if sameNamespace || u.isOnDevice(fmt.Sprintf("%s/map_files/%x-%x", proc, from, to)) {
 			return true
 		}
 	}
