@@ -23,15 +23,31 @@ func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
 	if r.Away() {
 		c.view.Fences.ResetFailures(n.Name)
 	}
-	if wasUnconfirmed && !r.Is(nodes.Unconfirmed) && c.dc != nil {
-		// The new boot ID shows that the fence device rebooted the node, although the node
-		// never left the ring.
+	if wasUnconfirmed {
+		c.notifyIfBack(r) // A new boot ID shows that the device rebooted the node, although it never left the ring.
+	}
+	c.reviewReports()
+	c.checkCrashLoop(n)
+}
+
+// setController records that a node's controller is in the group.
+func (c *Core) setController(n *peer.Node) {
+	r := c.view.Record(n)
+	wasUnconfirmed := r.Is(nodes.Unconfirmed)
+	r.SetController(n.Member, c.view.Now.Mono)
+	if wasUnconfirmed {
+		c.notifyIfBack(r)
+	}
+}
+
+// notifyIfBack notifies the DC if a node's return has ended the wait for the confirmation of its fencing. Call
+// it for a node whose fencing was unconfirmed before.
+func (c *Core) notifyIfBack(r *nodes.Record) {
+	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
 		e.Back = true
 		c.dc.OnFenced(e)
 	}
-	c.reviewReports()
-	c.checkCrashLoop(n)
 }
 
 // checkCrashLoop begins or ends the crash loop or the evacuation of a node.

@@ -68,7 +68,7 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		n.Seen = true
 		if n.Member.Client <= m.Client {
 			n.Member = m
-			v.Record(n).SetController(m, v.Now.Mono)
+			c.setController(n)
 		}
 	}
 	if len(cc.Joined) > 0 {

@@ -66,6 +66,19 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	r.isUnverified = false
 }
 
+// hasLaterController reports whether the node has a controller that did not receive the fencing report.
+func (r *Record) hasLaterController() bool {
+	return r.hasController() && r.controller != r.report.controller
+}
+
+// endReport discards the fencing report if the node has a later controller. Call it when a DC may have admitted that
+// controller. A DC that never saw the report sends no [Verdict], and may unfence the node and give it resources.
+func (r *Record) endReport(now time.Duration) {
+	if r.hasLaterController() {
+		r.Apply(readmitted, now)
+	}
+}
+
 // JoinedAfter reports whether a controller of the node has completed a join after the given time.
 func (r *Record) JoinedAfter(at time.Duration) bool { return r.identity.joinedAt > at }
 
@@ -117,13 +130,13 @@ const (
 // has to announce, and the time at which Review must be called again. It keeps returning
 // the verdict until [Record.SetAnnounced] is called.
 func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
-	replaced := r.hasController() && r.controller != r.report.controller
+	replaced := r.hasLaterController()
 	switch {
 	case r.Is(CutOff) && replaced:
 		v = Repeat
 	case !r.Is(Unconfirmed):
 	case now >= r.report.Deadline && r.report.CutsOff:
-		r.Apply(cutOffConfirmed, now)
+		r.Apply(cutOffAssumed, now)
 		return r.Review(now)
 	case !r.isPresent():
 		v = LeftTooLate

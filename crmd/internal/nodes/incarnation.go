@@ -89,6 +89,7 @@ func (r *Record) Joined(now time.Duration) {
 	r.identity.joinedAt = now
 	r.identity.isAway, r.identity.mayHaveRejoined, r.identity.previousRun = false, false, r.identity.run
 	r.crashes.joined()
+	r.endReport(now)
 }
 
 // StartedBeforeJoinOf reports whether the controller of node r was already in the process group

@@ -122,6 +122,9 @@ func (r *Record) SetController(m messaging.MemberID, now time.Duration) {
 	}
 	r.controller = m
 	r.Apply(ControllerJoined, now)
+	if r.isUnverified {
+		r.endReport(now) // This node may have missed the controller's join.
+	}
 }
 
 // updateFacts applies the effects that an input has in every [State], such as a change of ring
@@ -181,7 +184,7 @@ func (r *Record) transition(in Input) {
 	}
 	r.state = to
 	switch in {
-	case RingEntered, RingLeft, GroupLost, resourcesStopped:
+	case RingEntered, RingLeft, GroupLost, resourcesStopped, cutOffAssumed:
 		// These inputs do not prove that the record is up to date, so an unverified record stays
 		// unverified.
 	default:

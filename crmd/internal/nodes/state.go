@@ -77,6 +77,8 @@ const (
 	fenceReported   Input = "a device reported success"
 	fenceConfirmed  Input = "fencing was confirmed"
 	cutOffConfirmed Input = "was cut off"
+	cutOffAssumed   Input = "has had time to stop after it was cut off"
+	readmitted      Input = "may have been admitted again"
 	// FenceFailed means that a fencing failed, or that the DC rejected a device's report.
 	FenceFailed Input = "fencing failed"
 )
@@ -175,7 +177,9 @@ var transitions = map[State]map[Input]State{
 		Rebooted:        fromMembership,
 		fenceConfirmed:  Fenced,
 		cutOffConfirmed: CutOff,
+		cutOffAssumed:   CutOff,
 		FenceFailed:     fromMembership,
+		readmitted:      fromMembership,
 	},
 	Fenced: {
 		RingEntered:      Booting,
@@ -189,6 +193,7 @@ var transitions = map[State]map[Input]State{
 		Rebooted:         fromMembership,
 		fenceReported:    Unconfirmed,
 		fenceConfirmed:   Fenced,
+		readmitted:       fromMembership,
 		contradicted:     fromMembership,
 	},
 	Booting: {

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// readmitUnderAnotherDC cuts node5 off while it has no controller. The node is then admitted and unfenced by a DC
+// that started after the fencing, and runs r0. Only the returned witness has seen the fencing.
+func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
+	t.Helper()
+	c = diskCluster(t, 5, "stop")
+	n, witness := c.nodes[4], c.nodes[0]
+	c.prefer(n)
+	c.killCRM(n.i, time.Hour)
+	c.waitFor("r0 elsewhere", time.Minute, func() bool { return c.fenced[n.name] > 0 && c.isIdle() && c.allRunning() })
+	for _, other := range c.nodes[1:4] {
+		c.killCRM(other.i, 100*time.Millisecond)
+		c.runFor(5 * time.Second)
+	}
+	c.setAttr(witness.name, cib.AttrStorage, "disk full")
+	c.runFor(5 * time.Second)
+	c.setAttr(witness.name, cib.AttrStorage, "")
+	if c.dc() == witness {
+		c.fatalf("%s has not handed over the DC role", witness.name)
+	}
+	n.startCRM()
+	c.runFor(time.Minute)
+	if c.runningOn("r0") != n.name {
+		c.fatalf("r0 has not returned to %s", n.name)
+	}
+	return c, witness
+}
+
+// electWitness starts an election after the witness has become fit for the DC role again. The witness then wins
+// as soon as the present DC leaves.
+func (c *cluster) electWitness() {
+	c.killCRM(3, 100*time.Millisecond)
+	c.runFor(5 * time.Second)
+}
+
+func TestEarlierCutOffDoesNotCoverAReadmittedNode(t *testing.T) {
+	c, _ := readmitUnderAnotherDC(t)
+	c.electWitness()
+	former := c.dc()
+	c.split(map[int]int{4: 1, former.i: 1})
+	c.runFor(time.Minute)
+	c.wantFencings("node5", 2)
+}
+
+func TestEarlierCutOffDoesNotStopAReadmittedNode(t *testing.T) {
+	c, witness := readmitUnderAnotherDC(t)
+	c.electWitness()
+	c.dc().shutDown()
+	c.runFor(time.Minute)
+	if c.dc() != witness || c.runningOn("r0") != "node5" {
+		c.fatalf("the DC is %s, and r0 runs on %s", c.dc().name, c.runningOn("r0"))
+	}
+}
