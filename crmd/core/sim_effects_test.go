@@ -200,6 +200,10 @@ func (n *simNode) joinGroup(crm int) func() {
 	}
 }
 
+// harmlessAgent is a fence agent that succeeds without stopping its target, like fence_heuristics_ping or a power
+// switch that is only asked to switch on.
+const harmlessAgent = "fence_harmless"
+
 func (c *cluster) runFence(n *simNode, e step.RunFence) {
 	gen := n.gen
 	c.fenceRuns = append(c.fenceRuns, e)
@@ -216,6 +220,8 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 		if e.Device.Unfences {
 			c.tracef("%s has %s turn the disks of %s %s", n.name, e.Device.ID, e.Run.Target, e.Run.Action)
 			c.setDiskCutOff(e.Run.Target, e.Run.Action != "on")
+		} else if e.Device.Agent == harmlessAgent {
+			c.tracef("%s leaves %s running", e.Device.ID, e.Run.Target)
 		} else if c.devicesLie && c.inRingWith(n, e.Run.Target) {
 			c.tracef("%s ran %s against %s in vain", n.name, e.Device.ID, e.Run.Target)
 			c.falseSuccessAt = c.now

@@ -13,6 +13,9 @@ import (
 // has time to ask again.
 const inheritedOpTimeout = 5 * time.Second
 
+// unknownLag dates a device's action so early that only the boot ID can show that the target has not rebooted since.
+const unknownLag = 100 * 365 * 24 * time.Hour
+
 // An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
 type inheritedOp struct {
 	req   Request
@@ -107,6 +110,10 @@ func requestOf(e Event, timeout time.Duration) Request {
 // device is still running, resume advances the operation.
 func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
+	if tries[0].Action == "on" && o.req.Action != "on" {
+		// This node has missed the runs that switched the target off, so the target may have booted since.
+		o.bootIDSetAt -= unknownLag
+	}
 	for _, t := range tries {
 		o.seekStep(t.Device, t.Action)
 		o.recordRun(t.Node, t.ID, t.overdue)

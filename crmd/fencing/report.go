@@ -167,8 +167,6 @@ func (c *Coordinator) Reconcile(
 
 // adoptReported waits for the reported runs that belong to none of this coordinator's operations.
 func (c *Coordinator) adoptReported(m callContext, levels func(action, target string) [][]Device, timeout time.Duration) {
-	// The delay of a report is unknown, so only the boot ID can show that the target has not rebooted.
-	const unknownLag = 100 * 365 * 24 * time.Hour
 	for _, r := range c.log.reported {
 		req := Request{
 			ID: r.Op, Target: r.Target, Action: r.Requested, Client: r.Client, Origin: r.Origin,

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// A node with two power supplies boots as soon as the first one is switched on again. If it then becomes the DC, it
+// knows only the last step of its own fencing. That step does not show which boot was switched off.
+func TestRebootedNodeSurvivesAdoptingItsOwnFencing(t *testing.T) {
+	config := strings.NewReplacer(
+		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
+		"<constraints/>", `<constraints/>
+<fencing-topology><fencing-level id="l" target-pattern="node.*" index="1" devices="fence,second"/></fencing-topology>`,
+	).Replace(withOption(fencedConfig(), "no-quorum-policy", "ignore"))
+	c := newCluster(t, 2, 2, config).bootAndSettle()
+	survivor := c.dc()
+	n := c.nodes[1-survivor.i]
+	c.crash(n.i)
+	c.waitFor("the first power supply", time.Minute, func() bool { return len(c.fenceRuns) == 3 })
+	c.fenceAnswerDelay = 30 * time.Second
+	c.runFor(10 * time.Second)
+	c.boot(n.i)
+	c.waitFor("the second power supply", time.Minute, func() bool { return len(c.fenceRuns) == 4 })
+	c.runFor(time.Second)
+	c.fenceAnswerDelay = 0
+	c.killCRM(survivor.i, 100*time.Millisecond)
+	c.runFor(2 * time.Minute)
+	if !n.crm {
+		c.fatalf("the new boot of %s has left the cluster: %v", n.name, n.exited)
+	}
+	c.awaitRecovery(time.Minute)
+}
