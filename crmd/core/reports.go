@@ -45,7 +45,7 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	r := v.Record(n)
 	switch {
 	case e.Action == "on":
-		r.AwaitsUnfencing = r.AwaitsUnfencing && !succeeded
+		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
 		if !e.Abandoned && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
@@ -69,10 +69,11 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	v := c.view
 	return nodes.Report{
-		Event:    e,
-		CutsOff:  v.CutsOff(e.Device),
-		LeaveBy:  v.Now.Mono + c.lossDetectionLimit(),
-		Deadline: v.Now.Mono + local.FencedLimit + c.lossDetectionLimit(),
+		Event:          e,
+		CutsOff:        v.CutsOff(e.Device),
+		NeedsUnfencing: v.HasCutOff(e),
+		LeaveBy:        v.Now.Mono + c.lossDetectionLimit(),
+		Deadline:       v.Now.Mono + local.FencedLimit + c.lossDetectionLimit(),
 	}
 }
 

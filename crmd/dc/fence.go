@@ -42,6 +42,7 @@ func (f *fencer) standing() fencing.Standing {
 // adoptFencing takes over the previous DC's unfinished work: operations in progress, and fenced nodes
 // that the CIB does not yet show as down.
 func (f *fencer) adoptFencing() {
+	f.cutOffTargets = f.Fences.PartlyCutOff()
 	f.sendOutput(f.coordinator.Adopt(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 	for _, n := range f.Peers.All() {
 		if f.isFenced(n) && f.HasHistory(n.UUID()) {
@@ -331,7 +332,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	}
 	n := f.Peers.ByName(e.Target)
 	if e.Action == "on" {
-		f.states.clearCutOff(n)
+		if f.EndsCutOff(e) {
+			f.states.clearCutOff(n)
+		}
 		// A client's request may only have switched the power on, so it does not replace the graph's unfencing.
 		if strings.HasPrefix(e.Client, fencing.Controller) {
 			f.transitions.noteUnfenced(e.Target)

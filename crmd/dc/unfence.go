@@ -78,10 +78,10 @@ func (f *fencer) noteCutOff(target string) {
 
 // checkUnfencingNeeded checks at the end of a fencing operation whether the target needs
 // unfencing. An abandoned operation may have cut its target off from storage without
-// reporting it.
+// reporting it. So may a level whose success the DC has rejected.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
-	if e.Action == "on" || at < 0 && !e.Abandoned {
+	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) {
 		return
 	}
 	if at >= 0 {

@@ -92,6 +92,18 @@ func (c *Coordinator) followsReboot(o *op) bool {
 	})
 }
 
+// PartlyCutOff returns the lowercase names of the nodes that a device of an unfinished operation has cut off.
+func (l *Log) PartlyCutOff() []string {
+	var names []string
+	for _, e := range l.pendingOps() {
+		hasCutOff := slices.ContainsFunc(l.attemptsOf(e.ID), func(a attempt) bool { return a.answer != nil && a.answer.CutOff != "" })
+		if name := strings.ToLower(e.Target); hasCutOff && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Postpone ends a request without starting an operation. Unlike [Refuse], it causes no backoff.
 func Postpone(req Request, why string, wall time.Time) Output {
 	e := failure(req, why, wall)

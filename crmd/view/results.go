@@ -20,7 +20,7 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 		!slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return e
 	}
-	if n := c.Peers.ByName(e.Target); n != nil && c.CutsOff(e.Device) {
+	if n := c.Peers.ByName(e.Target); n != nil && c.HasCutOff(e) {
 		c.Record(n).AwaitsUnfencing = true
 	}
 	e.State, e.Cause = fencing.StateFailed, string(fencing.Withdrawn)

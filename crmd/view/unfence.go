@@ -5,6 +5,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
@@ -34,11 +35,42 @@ func (c *Cluster) InheritCutOffs() {
 	}
 }
 
-// WasLastCutOff reports whether the latest success against a node in the fencing history cut it off.
+// WasLastCutOff reports whether the latest fencing of a node in the history cut it off, and the node has not
+// been unfenced since.
 func (c *Cluster) WasLastCutOff(name string) bool {
 	events := c.Fences.Shown(name)
-	last := slices.IndexFunc(events, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })
-	return last >= 0 && events[last].Action != "on" && c.CutsOff(events[last].Device)
+	last := slices.IndexFunc(events, func(e fencing.Event) bool {
+		return e.State == fencing.StateSuccess && (e.Action != "on" || c.EndsCutOff(e))
+	})
+	return last >= 0 && c.HasCutOff(events[last])
+}
+
+// EndsCutOff reports whether a result shows that all unfencing devices have restored the target's access. For an
+// absent target, a client's request uses only the first level that works, which may be a power switch.
+func (c *Cluster) EndsCutOff(e fencing.Event) bool {
+	return e.Action == "on" && e.State == fencing.StateSuccess &&
+		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
+}
+
+// HasCutOff reports whether the level that reported success for a fencing may have cut the target off and left it
+// running. Nothing shows whether the level's other devices stop the machine or only check a condition.
+func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
+
+// cuttingLevels returns the levels that can have produced a result and that have a device which cuts nodes off. A
+// result names only the first device of its level.
+func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
+	if c.Root == nil || e.Action == "on" || e.Device == "" {
+		return nil
+	}
+	devices := c.Devices("")
+	levels := fencing.Levels(c.Root, devices, e.Target)
+	isNamed := func(l []fencing.Device) bool { return l[0].ID == e.Device }
+	if !slices.ContainsFunc(levels, isNamed) {
+		levels = slices.Collect(slices.Chunk(devices, 1)) // The topology has changed.
+	}
+	return slices.DeleteFunc(levels, func(l []fencing.Device) bool {
+		return !isNamed(l) || !slices.ContainsFunc(l, func(d fencing.Device) bool { return d.Unfences })
+	})
 }
 
 func (c *Cluster) ignoresQuorum() bool { return c.Options.Text("no-quorum-policy") == "ignore" }
@@ -69,7 +101,7 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 		return false
 	case !r.Is(nodes.Fenced, nodes.CutOff):
 		return !r.AwaitsUnfencing
-	case !r.Report().CutsOff:
+	case !r.Report().CutsOff && !r.Report().NeedsUnfencing:
 		return true
 	default:
 		return c.wonRaceAgainst(r)
@@ -86,7 +118,10 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // All current members must also have seen the node leave. Otherwise the node may believe that a
 // member is still shut down, and conclude that it is free to unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
-	reserves := func(d fencing.Device) bool { return d.ID == r.Report().Event.Device && d.OnTarget }
+	levels := c.cuttingLevels(r.Report().Event)
+	lacksReservation := func(l []fencing.Device) bool {
+		return !slices.ContainsFunc(l, func(d fencing.Device) bool { return d.Unfences && d.OnTarget })
+	}
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
-	return slices.ContainsFunc(c.Devices(""), reserves) && !slices.ContainsFunc(c.Peers.All(), cameLater)
+	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation) && !slices.ContainsFunc(c.Peers.All(), cameLater)
 }

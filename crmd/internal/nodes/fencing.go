@@ -26,6 +26,8 @@ type Report struct {
 	Event fencing.Event
 	// CutsOff is set if the device leaves the machine running.
 	CutsOff bool
+	// NeedsUnfencing is set if any device of the level cuts nodes off, so that the machine may still be running.
+	NeedsUnfencing bool
 	// ProvesIdle is set if the result shows that nothing runs on the node, whether or not the
 	// machine was reset. A node without a controller then need not leave the ring.
 	ProvesIdle bool
@@ -48,7 +50,7 @@ func (r *Record) Report() Report { return r.report }
 
 // Fence applies a successful fencing of the node's current incarnation.
 func (r *Record) Fence(report Report, now time.Duration) {
-	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff
+	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff || report.NeedsUnfencing
 	in := fenceReported
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:

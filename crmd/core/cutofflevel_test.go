@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// cutOffNode3 starts a cluster and lets it fence node3 while that node runs r0 without a controller. The
+// resource then prefers node1.
+func cutOffNode3(t *testing.T, config string) (*cluster, *simNode) {
+	t.Helper()
+	c := newCluster(t, 2, 3, config).bootAndSettle()
+	c.killCRM(2, time.Hour)
+	c.split(map[int]int{2: 1})
+	c.waitFor("r0 elsewhere", time.Minute, func() bool { return c.fenced["node3"] > 0 && c.isIdle() && c.allRunning() })
+	c.prefer(c.nodes[0])
+	return c, c.nodes[2]
+}
+
+// returnWithRunningServices restarts the stack of a node that was cut off. The simulation fails the test if the
+// node regains its disks while r0 still runs there.
+func (c *cluster) returnWithRunningServices(n *simNode) {
+	c.heal()
+	c.runFor(time.Second)
+	c.restartStack(n.i)
+	c.runFor(time.Minute)
+}
+
+// harmlessConfig is like powerAndDiskConfig, but the device "fence" has no effect on the machine.
+func harmlessConfig(level string) string {
+	return strings.Replace(powerAndDiskConfig(level), "fence_sim", harmlessAgent, 1)
+}
+
+func TestLevelCutsOffWhateverTheOrderOfItsDevices(t *testing.T) {
+	for _, level := range []string{"port,fence", "fence,port"} {
+		t.Run(level, func(t *testing.T) {
+			c, n := cutOffNode3(t, harmlessConfig(level))
+			c.returnWithRunningServices(n)
+		})
+	}
+}
+
+func TestClientsPowerOnDoesNotEndACutOff(t *testing.T) {
+	// The power switch is the second level. It alone can run "on" for an absent node.
+	config := strings.NewReplacer(
+		"fence_port", "fence_disk",
+		"</fencing-topology>", `<fencing-level id="l2" target-pattern="node.*" index="2" devices="fence"/></fencing-topology>`,
+	).Replace(harmlessConfig("port"))
+	c, n := cutOffNode3(t, config)
+	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+	c.runFor(5 * time.Second)
+	if err, answered := c.nodes[0].replies[7777]; !answered || err != nil {
+		c.fatalf("the power was not switched on: %v", err)
+	}
+	c.returnWithRunningServices(n)
+}
+
+func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
+	c := newCluster(t, 2603, 3, fabricConfig("fence,port")).bootAndSettle()
+	former := c.dc()
+	n, client := c.nodes[(former.i+1)%3], c.nodes[(former.i+2)%3]
+	c.fenceRuns, c.deadDevice = nil, "port"
+	client.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off", Timeout: 5 * time.Second})
+	c.runFor(2 * time.Second)
+	c.killCRM(former.i, 100*time.Millisecond)
+	c.waitFor("the failure", 5*time.Minute, func() bool { return client.replies[7777] != nil })
+	c.deadDevice = ""
+	c.runFor(time.Minute)
+	if c.unfencings(n) == 0 {
+		c.fatalf("%s is a member without its disks", n.name)
+	}
+}
+
+// Without provides=unfencing, only an administrator unfences nodes.
+func TestClientsUnfencingOfAMemberEndsACutOff(t *testing.T) {
+	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
+	n := c.nodes[(c.dc().i+1)%3]
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off"})
+	c.runFor(20 * time.Second)
+	n.startCRM()
+	c.runFor(20 * time.Second)
+	if got := c.dc().core.view.AwaitingUnfencing(); len(got) != 1 {
+		c.fatalf("%v await unfencing, want %s", got, n.name)
+	}
+	c.dc().handleEvent(step.Fence{Token: 7778, Node: n.name, Action: "on"})
+	c.runFor(20 * time.Second)
+	for _, member := range c.nodes {
+		if got := member.core.view.AwaitingUnfencing(); len(got) > 0 {
+			c.fatalf("according to %s, %v await unfencing", member.name, got)
+		}
+	}
+}
