@@ -4,9 +4,10 @@
 package reset
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
-	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/agents/sbd"
@@ -15,10 +16,12 @@ import (
 // The other nodes count on a reset one timeout after the last feed. The end of the executor can break
 // that promise: Linux restarts the countdown when an armed device is closed, some drivers stop it, and
 // the software watchdog ends with its process. The executor therefore records the deadline of each
-// feed, and the next executor enforces it.
+// feed, and the next executor enforces it. The record also says whether the controller uses the
+// watchdog, because the next executor's SBD watcher must not feed it alone in that case.
 
 const (
-	// deadlineFile holds the time since boot, in nanoseconds, at which the watchdog is due.
+	// deadlineFile holds the time since boot at which the watchdog is due, followed by the controller's
+	// timeout. Both are in nanoseconds.
 	deadlineFile = "/run/quorate-watchdog-deadline"
 	// deviceHeadStart lets a watchdog that is on time reset the machine itself.
 	deviceHeadStart = 10 * time.Millisecond
@@ -27,11 +30,10 @@ const (
 	maxOverdue = time.Minute
 )
 
-// setDeadlineLocked records when the watchdog is due. A deadline of 0 means that there is none.
-func (g *Guard) setDeadlineLocked(deadline time.Duration) {
-	g.deadline = deadline
+// recordDeadlineLocked updates deadlineFile, or removes it if the watchdog is not armed.
+func (g *Guard) recordDeadlineLocked() {
 	path := g.Paths.Abs(deadlineFile)
-	if deadline == 0 || overwrite(path, fmt.Sprintf("%020d", deadline)) != nil {
+	if g.deadline == 0 || overwrite(path, fmt.Sprintf("%020d %020d", g.deadline, g.claims[controllerUser].timeout)) != nil {
 		_ = os.Remove(path) // An outdated deadline would reset a healthy node.
 	}
 }
@@ -53,12 +55,18 @@ func (g *Guard) inheritDeadline() (exit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if this fails, so does the parsing
-	nanos, err := strconv.ParseInt(string(text), 10, 64)
-	due, now := time.Duration(nanos), g.Clock.Now()
+	var due, asked time.Duration
+	_, err := fmt.Sscanf(string(text), "%d %d", &due, &asked)
+	now := g.Clock.Now()
 	if err != nil || due <= 0 || now > due+maxOverdue {
 		return g.closeWatchdog
 	}
-	g.deadline = due
+	if _, err := os.Stat(g.Paths.Abs(stateFile)); asked == 0 && errors.Is(err, fs.ErrNotExist) {
+		// Only an SBD watcher that nobody relies on has armed the watchdog. The next one may need longer to start.
+		g.disarmForSBDLocked()
+		return g.closeWatchdog
+	}
+	g.deadline, g.claims[controllerUser] = due, claim{timeout: asked} // The claim has expired until it is renewed.
 	timer := g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
 	return func() {
 		timer.Stop()

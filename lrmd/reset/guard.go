@@ -43,6 +43,12 @@ type savedState struct {
 	Unchecked []string `json:",omitempty"`
 }
 
+// A refusal records a timeout of the controller that the device does not support while SBD shares it.
+type refusal struct {
+	timeout time.Duration
+	err     error
+}
+
 // A Guard monitors a node's SBD disks and feeds the watchdog. Both the disk monitoring and
 // the controller rely on that watchdog. A Guard is safe for concurrent use.
 type Guard struct {
@@ -57,6 +63,7 @@ type Guard struct {
 
 	mu           sync.Mutex
 	claims       claims        // guarded by mu
+	refusal      refusal       // guarded by mu
 	deadline     time.Duration // guarded by mu; when the watchdog is due, or 0
 	name         string        // guarded by mu; name of the watchdog
 	watcher      *sbd.Watcher  // guarded by mu; nil unless disks are being monitored
@@ -71,6 +78,10 @@ type Guard struct {
 func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.refusal.err != nil && g.refusal.timeout == timeout {
+		return g.name, g.refusal.err // Each further attempt would briefly disarm the device.
+	}
+	g.refusal = refusal{}
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, g.Clock.Now())
 	if err != nil {
@@ -85,15 +96,28 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-func (g *Guard) feedLocked(who int, timeout, now time.Duration) (err error) {
+// feedLocked renews one user's claim, and feeds the watchdog if the other user's claim allows that.
+func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
+	defer g.recordDeadlineLocked()
 	g.claims[who] = claim{timeout, now + timeout}
-	if timeout, ok := g.claims.timeoutToFeed(now); ok {
-		g.name, err = g.Watchdog(timeout)
-		if err != nil || timeout == 0 {
-			g.setDeadlineLocked(0) // A device that refuses a timeout is disarmed.
-		} else {
-			g.setDeadlineLocked(now + timeout)
-		}
+	timeout, ok := g.claims.timeoutToFeed(now)
+	if !ok {
+		return nil
+	}
+	err := g.feedDeviceLocked(timeout, now)
+	asked, forSBD := g.claims[controllerUser].timeout, g.claims[sbdUser].timeout
+	if errors.Is(err, errBadTimeout) && asked > 0 && forSBD > 0 {
+		// The refusal has disarmed the device, on which the other nodes still rely for SBD.
+		g.claims[controllerUser], g.refusal = claim{}, refusal{asked, err}
+		err = errors.Join(err, g.feedDeviceLocked(forSBD, now))
+	}
+	return err
+}
+
+func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
+	g.deadline = 0 // A device that refuses a timeout is disarmed.
+	if g.name, err = g.Watchdog(timeout); err == nil && timeout > 0 {
+		g.deadline = now + timeout
 	}
 	return err
 }
@@ -296,8 +320,13 @@ func (g *Guard) release() {
 		g.Log.Warn("stopping SBD monitoring while this node is still in the cluster; the watchdog will reset the node unless lrmd restarts",
 			"within", g.claims[sbdUser].timeout)
 	} else if g.name != "" {
-		if err := g.feedLocked(sbdUser, 0, g.Clock.Now()); err != nil {
-			g.Log.Error("cannot disarm the watchdog", "error", err.Error())
-		}
+		g.disarmForSBDLocked()
+	}
+}
+
+// disarmForSBDLocked ends the SBD watcher's claim, which disarms the watchdog unless the controller uses it.
+func (g *Guard) disarmForSBDLocked() {
+	if err := g.feedLocked(sbdUser, 0, g.Clock.Now()); err != nil {
+		g.Log.Error("cannot disarm the watchdog", "error", err.Error())
 	}
 }

@@ -33,7 +33,10 @@ const (
 // there, because Linux restarts or even stops the countdown when the device is closed.
 const storedName = "watchdog"
 
-var errNoWayOut = errors.New("the watchdog cannot be disarmed and will reset this machine: load its driver with nowayout=0")
+var (
+	errNoWayOut   = errors.New("the watchdog cannot be disarmed and will reset this machine: load its driver with nowayout=0")
+	errBadTimeout = errors.New("does not support a timeout")
+)
 
 // A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
 type Watchdog struct {
@@ -150,7 +153,7 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		want := int(timeout.Seconds())
 		_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, want)
 		if got, _ := w.ioctl(unix.WDIOC_GETTIMEOUT, 0); err != nil || got == 0 || got > want {
-			return errors.Join(fmt.Errorf("%s does not support a timeout of %v", path, timeout), w.disarmLocked())
+			return errors.Join(fmt.Errorf("%s %w of %v", path, errBadTimeout, timeout), w.disarmLocked())
 		}
 		// Opening a device arms it, but an inherited one may have been disarmed just before the crash.
 		// A driver that rejects this request cannot have been disarmed in that way.

@@ -1,0 +1,43 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"os"
+	"testing"
+	"time"
+)
+
+// The device accepts the timeout of the SBD disks, but not the shorter one that sharing it with the controller
+// needs. The other nodes still rely on SBD, so the device must be armed whenever the executor might hang.
+func TestRefusedTimeoutLeavesTheWatchdogArmedForSBD(t *testing.T) {
+	for name, disksWork := range map[string]bool{"with disks": true, "without disks": false} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, func(m *machine) {
+				armed, feed := true, m.Watchdog
+				m.mu.Lock()
+				m.Watchdog = func(timeout time.Duration) (string, error) {
+					if armed = timeout >= 5*time.Second; !armed {
+						_, _ = feed(0)
+						return "", errBadTimeout
+					}
+					return feed(timeout)
+				}
+				m.mu.Unlock()
+				if !disksWork {
+					m.must(os.Remove(m.disk()))
+				}
+				m.advance(10*time.Second, nil, m.vouch)
+				m.advance(10*time.Second, nil, m.vouch, func() {
+					_, err := m.Feed(5 * time.Second)
+					m.mu.Lock()
+					defer m.mu.Unlock()
+					if err == nil || !armed {
+						m.t.Fatalf("the watchdog is armed: %t; the controller got the error %v", armed, err)
+					}
+				})
+			})
+		})
+	}
+}
