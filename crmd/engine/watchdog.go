@@ -75,7 +75,11 @@ func (e *Engine) vouch(x step.Vouch) {
 	if e.leaving.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, feedLimit)
+	left := x.DecidedAt + feedLimit - e.cfg.Clock.Now()
+	if left <= 0 {
+		return // The report is outdated, and the core will send another one.
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.Sound {
 		st, err := e.cfg.Bus.Status(ctx)

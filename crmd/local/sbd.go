@@ -98,7 +98,7 @@ func (l *Node) vouchTick() {
 	if m.wanted {
 		l.requestEcho()
 	}
-	l.Emit(step.Vouch{Sound: l.isSafeFromFencing()})
+	l.Emit(step.Vouch{Sound: l.isSafeFromFencing(), DecidedAt: l.Now.Mono})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedInterval})
 	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld &&
 		document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {

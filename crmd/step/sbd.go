@@ -3,12 +3,16 @@
 
 package step
 
+import "time"
+
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
 	// The Sound field is set if this node is certainly not being fenced. The engine clears the
 	// field unless the messaging daemon confirms that the node has quorum.
 	Sound bool
+	// DecidedAt is the time of the decision. A report that comes too long after it must be dropped.
+	DecidedAt time.Duration
 }
 
 // Vouched is the result of a [Vouch] action.

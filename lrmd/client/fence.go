@@ -225,20 +225,26 @@ func (d *Devices) Reset(ctx context.Context) error {
 // Feed asks the executor to feed the watchdog and returns the watchdog's name. A timeout
 // of 0 disarms the watchdog. The executor does not feed the watchdog after the deadline of ctx.
 func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error) {
-	req := &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout)}
-	if deadline, ok := ctx.Deadline(); ok {
-		now := clock.Boottime()
-		req.Deadline = durationpb.New(now.Now() + deadline.Sub(now.Wall()))
-	}
-	resp, err := c.api.Feed(ctx, req)
+	resp, err := c.api.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(timeout), Deadline: bootDeadline(ctx)})
 	return resp.GetName(), c.errs.FromStatus(err)
+}
+
+// bootDeadline returns the deadline of ctx as a reading of CLOCK_BOOTTIME, or nil if there is none.
+func bootDeadline(ctx context.Context) *durationpb.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return nil
+	}
+	now := clock.Boottime()
+	return durationpb.New(now.Now() + deadline.Sub(now.Wall()))
 }
 
 // Vouch reports the node's health to the executor. It returns the name of the program that
 // monitors the node's SBD disks, or "" if no program does. If the executor is from an
-// older release, Vouch returns [errors.ErrUnsupported].
+// older release, Vouch returns [errors.ErrUnsupported]. After the deadline of ctx, the
+// executor no longer accepts that the node is sound.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
-	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left})
+	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left, Deadline: bootDeadline(ctx)})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
 		return "", errors.ErrUnsupported
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/fence"
@@ -92,13 +93,17 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
 }
 
-// Feed feeds the watchdog unless the request is out of date. A late feed would postpone a reset
+// isLate reports whether a request is too old to feed the watchdog. A late feed would postpone a reset
 // that the other nodes are waiting for. The context alone cannot show that, because gRPC counts its
-// timeout from when the request is read. A late request to disarm the watchdog is still valid.
+// timeout from when the request is read.
+func isLate(ctx context.Context, deadline *durationpb.Duration) bool {
+	return ctx.Err() != nil || deadline != nil && clock.Boottime().Now() > deadline.AsDuration()
+}
+
+// Feed feeds the watchdog unless the request is late. A late request to disarm the watchdog is still valid.
 func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.FeedResponse, error) {
 	timeout := req.GetTimeout().AsDuration()
-	late := req.GetDeadline() != nil && clock.Boottime().Now() > req.GetDeadline().AsDuration()
-	if timeout != 0 && (late || ctx.Err() != nil) {
+	if timeout != 0 && isLate(ctx, req.GetDeadline()) {
 		return nil, fmt.Errorf("feed the watchdog: %w", context.DeadlineExceeded)
 	}
 	name, err := s.power.Feed(timeout)
@@ -106,12 +111,11 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 }
 
 // Vouch passes the controller's report on the node's health to the SBD disk watcher. If
-// the controller has already canceled the call, the report is stale, so the node is
-// reported as not healthy.
+// the request is late, the node is reported as not healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil
 	}
-	watcher, err := s.power.Vouch(lrmd.Standing{Sound: req.GetSound() && ctx.Err() == nil, Left: req.GetLeft()})
+	watcher, err := s.power.Vouch(lrmd.Standing{Sound: req.GetSound() && !isLate(ctx, req.GetDeadline()), Left: req.GetLeft()})
 	return &lrmdv1.VouchResponse{Watcher: watcher}, err
 }

@@ -1632,7 +1632,9 @@ type VouchRequest struct {
 	// The node currently has quorum and is not being fenced.
 	Sound bool `protobuf:"varint,1,opt,name=sound,proto3" json:"sound,omitempty"`
 	// The node has left the cluster cleanly.
-	Left          bool `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
+	Left bool `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
+	// The reading of CLOCK_BOOTTIME after which the node no longer counts as sound. Older controllers omit it.
+	Deadline      *durationpb.Duration `protobuf:"bytes,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1679,6 +1681,13 @@ func (x *VouchRequest) GetLeft() bool {
 		return x.Left
 	}
 	return false
+}
+
+func (x *VouchRequest) GetDeadline() *durationpb.Duration {
+	if x != nil {
+		return x.Deadline
+	}
+	return nil
 }
 
 // VouchResponse names the program that monitors the node's SBD disks.
@@ -1841,10 +1850,11 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x125\n" +
 	"\bdeadline\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\"\"\n" +
 	"\fFeedResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"8\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"o\n" +
 	"\fVouchRequest\x12\x14\n" +
 	"\x05sound\x18\x01 \x01(\bR\x05sound\x12\x12\n" +
-	"\x04left\x18\x02 \x01(\bR\x04left\")\n" +
+	"\x04left\x18\x02 \x01(\bR\x04left\x125\n" +
+	"\bdeadline\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\")\n" +
 	"\rVouchResponse\x12\x18\n" +
 	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
 	"\bExecutor\x12<\n" +
@@ -1940,37 +1950,38 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	33, // 24: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
 	33, // 25: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
 	33, // 26: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	5,  // 27: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	7,  // 28: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	9,  // 29: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 30: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	13, // 31: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	15, // 32: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	16, // 33: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	17, // 34: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	19, // 35: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	21, // 36: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	23, // 37: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	25, // 38: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	27, // 39: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 40: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 41: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 42: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 43: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	14, // 44: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	18, // 45: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	18, // 46: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	18, // 47: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	20, // 48: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	22, // 49: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	24, // 50: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	26, // 51: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	28, // 52: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	40, // [40:53] is the sub-list for method output_type
-	27, // [27:40] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	33, // 27: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	5,  // 28: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	7,  // 29: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	9,  // 30: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	11, // 31: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	13, // 32: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	15, // 33: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	16, // 34: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	17, // 35: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	19, // 36: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	21, // 37: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	23, // 38: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	25, // 39: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	27, // 40: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 41: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 42: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 43: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 44: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	14, // 45: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	18, // 46: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	18, // 47: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	18, // 48: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	20, // 49: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	22, // 50: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	24, // 51: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	26, // 52: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	28, // 53: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	41, // [41:54] is the sub-list for method output_type
+	28, // [28:41] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }

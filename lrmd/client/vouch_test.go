@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package client
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/server"
+)
+
+// relaySlowly forwards one connection to a socket. It pauses for the current delay before each chunk on the way there.
+func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
+	in, err := from.Accept()
+	if err != nil {
+		return
+	}
+	defer in.Close()
+	out, err := net.Dial("unix", to)
+	if err != nil {
+		return
+	}
+	defer out.Close()
+	forward := func(dst, src net.Conn, delay *atomic.Int64) {
+		buf := make([]byte, 1<<16)
+		for n, err := src.Read(buf); err == nil; n, err = src.Read(buf) {
+			<-time.After(time.Duration(delay.Load()))
+			_, _ = dst.Write(buf[:n]) // The next read fails too.
+		}
+	}
+	go forward(in, out, new(atomic.Int64))
+	forward(out, in, delay)
+}
+
+// A stalled executor reads a request before the cancellation that follows it. If it accepted the outdated report, a
+// node without SBD disks would feed its watchdog after the time that the sender of a poison pill allows.
+func TestLateReportDoesNotVouchForTheNode(t *testing.T) {
+	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
+	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")
+	lis, err := ipc.Listen(direct)
+	if err != nil {
+		t.Fatal(err)
+	}
+	srv := server.New(metadataExecutor{}, server.Power{Vouch: func(s lrmd.Standing) (string, error) {
+		reports <- s
+		return "lrmd", nil
+	}}, slog.New(slog.DiscardHandler))
+	served := make(chan error, 1)
+	go func() { served <- ipc.Serve(t.Context(), srv, lis) }()
+	defer func() { srv.Stop(); <-served }()
+	relay, err := net.Listen("unix", slow)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer relay.Close()
+	var delay atomic.Int64
+	go relaySlowly(relay, direct, &delay)
+	c, err := Dial(slow)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	for _, tt := range []struct{ delay, limit time.Duration }{{0, time.Minute}, {500 * time.Millisecond, 300 * time.Millisecond}} {
+		delay.Store(int64(tt.delay))
+		ctx, cancel := context.WithTimeout(t.Context(), tt.limit)
+		_, err := c.Vouch(ctx, lrmd.Standing{Sound: true})
+		cancel()
+		select {
+		case got := <-reports:
+			if got.Sound != (tt.delay == 0) {
+				t.Errorf("a report with a delay of %v vouches for the node: %t; error: %v", tt.delay, got.Sound, err)
+			}
+		case <-time.After(3 * time.Second):
+			if tt.delay == 0 {
+				t.Errorf("the report did not arrive: %v", err)
+			}
+		}
+	}
+}
