@@ -23,6 +23,9 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member})
 	}
 	v.Quorum = uint32(len(c.nodes)/2 + 1)
+	if c.twoNode {
+		v.Quorum, v.Flags = 1, []string{"2Node"}
+	}
 	v.Quorate = v.TotalVotes >= v.Quorum
 	return v
 }

@@ -48,6 +48,7 @@ type cluster struct {
 	postponed []func()
 	missed    bool        // a member has missed a message from its group
 	part      map[int]int // node index → partition
+	twoNode   bool        // one of two nodes has quorum
 	ring      uint64
 	client    uint64
 	config    string

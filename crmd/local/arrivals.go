@@ -44,6 +44,10 @@ func (l *Node) mayMissArrival() bool {
 // isQuorumDown reports whether quorum is lost and every node outside the ring has shut down or been fenced. No other
 // partition can then be waiting for this node's watchdog, so stopping a cluster node by node resets no machine.
 func (l *Node) isQuorumDown() bool {
-	mayBeUp := func(n *peer.Node) bool { return !n.Ring && !l.Record(n).ExpectedDown() }
-	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.Peers.All(), mayBeUp)
+	return l.isConnected() && !l.Quorum.Quorate && !l.mayHaveOtherPartition()
+}
+
+// mayHaveOtherPartition reports whether some node outside the ring has neither shut down nor been fenced.
+func (l *Node) mayHaveOtherPartition() bool {
+	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !l.Record(n).ExpectedDown() })
 }

@@ -101,7 +101,7 @@ func (l *Node) continueDeparture() {
 	needsSBD = needsSBD && !l.hasOutlastedQuorum()
 	if needsWatchdog || needsSBD {
 		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
-			"no quorate partition has acknowledged that this node is leaving")
+			"a partition that could fence this node may not know that it is leaving")
 	}
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil

@@ -213,6 +213,11 @@ func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
 	return l.checkSelfFencing(bySBD, n)
 }
 
+// mayHaveSBDRival reports whether another partition could send this node a poison pill, even if this node has quorum.
+func (l *Node) mayHaveSBDRival() bool {
+	return l.mailbox.wanted && l.whyWatchdogUnsafe() != "" && l.mayHaveOtherPartition()
+}
+
 // isWatchingSBD reports whether the executor's latest answer names a program that watches the SBD disks.
 func (l *Node) isWatchingSBD() bool {
 	return l.mailbox.watcher != "" && l.mailbox.watcher != fencing.NoWatcher

@@ -81,6 +81,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		}
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
+	case m == bySBD && l.mayHaveSBDRival():
+		// That partition has not seen the retraction, and does not need this one's consent to fence.
 	case l.lease.from <= last.endedAt:
 		// A successful write does not prove that the other nodes saw the retraction. The CIB also
 		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
