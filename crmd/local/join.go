@@ -63,6 +63,7 @@ func (l *Node) Proceed() {
 	l.checkCIB()
 	l.showOutdatedCIB()
 	l.runDelayed()
+	l.resumeWatchdogTicks()
 	l.continueDeparture()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
 		return
