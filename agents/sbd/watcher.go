@@ -141,7 +141,7 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	case at >= 0 && r.Slots[at].Message.Pill():
 		return w.handlePoisonPill(d, r, at)
 	case r.Header.Timeouts != w.timeouts:
-		return nil, fmt.Errorf("this disk has the timeouts %+v, but this node uses %+v: "+
+		return w.releaseUnsafeSlot(r, at), fmt.Errorf("this disk has the timeouts %+v, but this node uses %+v: "+
 			"format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
 		d.claimSettlesAt = r.Ended + w.timeouts.Allocate
@@ -158,6 +158,15 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
 	// node.
 	return r.messageWrite(at, Clear, "", 0), nil
+}
+
+// releaseUnsafeSlot returns a write that frees this node's slot if the disk's msgwait is shorter than the one that
+// this node uses. Otherwise it returns nil. A sender could consider the node fenced before its watchdog fires.
+func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
+	if !w.started || at < 0 || r.Header.MsgWait >= w.timeouts.MsgWait {
+		return nil
+	}
+	return &Write{Size(at, r.Header.SectorSize), make([]byte, r.Header.SectorSize)}
 }
 
 // handlePoisonPill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
