@@ -46,6 +46,12 @@ func (j *joins) offerNewcomers() {
 	if j.transitions.isComputing() {
 		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
 	}
+	for _, m := range to {
+		// The recovery of such a node's resources must not continue before the node has reported what it runs.
+		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
+			j.transitions.invalidate(n.Name + " has returned without a reboot, although it was fenced")
+		}
+	}
 	id := j.round.Offer(to)
 	j.Log(step.Info, "sent a join offer to members", "join_id", id, "members", len(to))
 	j.Send(&wire.Message{Offer: &wire.Offer{JoinID: id, To: to, Settled: j.transitions.hasComputed()}})

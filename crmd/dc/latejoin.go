@@ -85,7 +85,8 @@ func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if j.recorded[m] == j.round.JoinID(m) {
 		return true // Only the DC's own writes are outstanding.
 	}
-	return !j.Stale && document.Get(j.NodeState(n.UUID()), "expected") == "down" && !j.Runs(n.UUID())
+	down := document.Get(j.NodeState(n.UUID()), "expected") == "down" && !j.Record(n).RefutesFencing()
+	return !j.Stale && down && !j.Runs(n.UUID())
 }
 
 // unwrittenReport returns the history that a member has reported in its unfinished join but has not

@@ -1,0 +1,12 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+// RefutesFencing reports whether a node is back in the group with the boot that a confirmed fencing should have
+// ended. Until such a node has joined, it may run resources that the CIB no longer shows.
+func (r *Record) RefutesFencing() bool {
+	id, report := &r.identity, &r.report
+	sameBoot := id.voted && id.boot != "" && id.boot == report.Event.BootID
+	return sameBoot && r.Is(Member) && r.Away() && id.joinedAt < report.LeaveBy && !report.CutsOff && !report.ProvesIdle
+}
