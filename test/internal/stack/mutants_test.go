@@ -52,7 +52,7 @@ var mutants = map[string][]edit{
 		},
 	},
 	"start-while-the-executor-restarts": {
-		{"crmd/local/lrm.go", "isHanded(key string) bool {", "$0\nif MUTANT { return false }"},
+		{"crmd/local/lrm.go", "op := l.unfinishedOps[key]; !restored[key]", "$0 && !(MUTANT && l.isHanded(key))"},
 	},
 	"new-dc-during-a-demotion": {
 		{"pengine/status/result.go", "r.Set(DemotePending)", "if MUTANT { r.Role = RoleUnpromoted; break }\n$0"},
