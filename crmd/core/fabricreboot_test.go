@@ -4,8 +4,11 @@
 package core
 
 import (
+	"fmt"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // failStopOn makes the stop of r0 fail once on a node, and waits until the node's fencing is pending.
@@ -51,11 +54,17 @@ func TestMinorityDropsTheDelayedFencingForAFailedStop(t *testing.T) {
 
 // A stop fails, the device hangs, and the DC ends up in a minority. The majority fences the node, which
 // reboots and returns to service. The minority must not cut it off again.
-//
-// The seed must not make the target the majority's DC. Its crash would then take the quorum before any DC has
-// recorded the fencing, and the majority itself would repeat it.
+// With some seeds the target is the majority's DC. It crashes before it has handed over that role, so the majority
+// loses quorum before any DC has recorded the fencing. The node's return restores the quorum, and the DC must
+// then wait for the node's controller instead of acting on the failed stop of the earlier boot.
 func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
-	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
+	for seed := uint64(1); seed <= 10; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })
+	}
+}
+
+func fenceForFailedStopAcrossSplit(t *testing.T, seed uint64) {
+	c := newCluster(t, seed, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	dc := c.dc()
 	other, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -64,10 +73,18 @@ func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
 	c.runFor(time.Second)
 	c.deadDevice = ""
 	c.split(map[int]int{dc.i: 1, other.i: 1})
+	// The node crashes after it has announced its own fencing, but before it can begin an election.
+	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
+		return from == n && c.fenced[n.name] > 0 && m.FenceEvent == nil
+	}
 	c.waitFor("the fencing by the majority", 20*time.Second, func() bool { return c.fenced[n.name] == 1 })
+	c.runFor(5 * time.Millisecond)
 	c.crash(n.i)
+	c.dropMessage = nil
 	c.runFor(5 * time.Second)
-	c.boot(n.i)
+	c.bootWithoutController(n.i)
+	c.runFor(500 * time.Millisecond)
+	n.startCRM()
 	c.waitFor("join", 20*time.Second, n.core.node.Joined)
 	c.runFor(2 * time.Minute)
 	c.wantFencings(n.name, 1)

@@ -77,6 +77,20 @@ func (s *nodeStates) syncQuorum() {
 	s.Log(step.Info, "quorum changed", "have_quorum", have)
 	s.writer.mergeIntoRoot("have-quorum", document.New("cib", "have-quorum", have))
 	s.transitions.invalidate("quorum changed")
+	if s.Quorum.Quorate {
+		s.awaitStartingControllers()
+	}
+}
+
+// awaitStartingControllers grants a grace period to the nodes that are in the ring without a controller. Call it
+// when the partition gains quorum.
+//
+// A DC that takes over without quorum does not record an earlier fencing, so a node's history may belong to a boot
+// that has been fenced. The controller starts a moment after its ring has formed, and then replaces that history.
+func (s *nodeStates) awaitStartingControllers() {
+	for _, n := range s.Peers.All() {
+		s.Record(n).GrantGrace(s.Now.Mono)
+	}
 }
 
 // haveWatchdog returns the value for have-watchdog. As in Pacemaker, only the DC's own node is checked
