@@ -153,7 +153,8 @@ func (w *world) healthyQuorateNodes() []*machine {
 // isRecoveryBlocked reports whether something beyond the cluster's control keeps it from
 // recovering.
 func (w *world) isRecoveryBlocked(able []*machine) bool {
-	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
+	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil ||
+		w.waitsForCurrentCIB(able) {
 		w.recovery.settled = false
 		return true
 	}

@@ -32,6 +32,27 @@ kill node=node2 daemon=cibd for=150s after=20001ms`}.play(t, 0)
 	}
 }
 
+// The wait outlasts the time that a recovery may take. Node 3 starts db once the missing cibd is back.
+func TestLongWaitForCurrentCIBIsShownAndEnds(t *testing.T) {
+	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
+resource name=db prefer=node1
+shutdown node=node3 for=3m
+shutdown node=node1 for=30m after=90s
+power-off node=node2 for=20s after=30s
+kill node=node2 daemon=cibd for=10m after=20001ms`}.play(t, 0)
+	if failure != nil {
+		t.Fatal(failure)
+	}
+	_, trace, _ = strings.Cut(trace, "STEP kill")
+	outage, later, _ := strings.Cut(trace, "node2 cibd starts")
+	if !strings.Contains(outage, `cib-outdated of node3 = "true"`) || strings.Contains(outage, "Initiating start") {
+		t.Error("the DC does not wait for the missing cibd")
+	}
+	if !strings.Contains(later, "Initiating start operation db_start_0") {
+		t.Error("db does not start after the wait")
+	}
+}
+
 func TestClusterWithoutMajorityRecoversBesideNodeWithoutCIB(t *testing.T) {
 	for _, cluster := range []string{"nodes=2", "nodes=3 no-quorum-policy=ignore"} {
 		_, failure := variant{text: "cluster " + cluster + `

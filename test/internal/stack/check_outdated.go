@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd"
+)
+
+// waitsForCurrentCIB reports whether the DC's CIB may be outdated, and the status of each healthy node says so.
+// Only a cluster that needs a majority may wait, and only while its ring lacks a majority of CIB daemons.
+func (w *world) waitsForCurrentCIB(able []*machine) bool {
+	ring := able[0].bus.ring
+	configured, replicas := 0, 0
+	for _, m := range w.nodes {
+		if !m.configured {
+			continue
+		}
+		configured++
+		if slices.Contains(ring.members, m.bus) && m.procs[cibDaemon].running() {
+			replicas++
+		}
+	}
+	if 2*replicas > configured || w.cfg.twoNode() || w.recovery.setting("option-no-quorum-policy") == "ignore" {
+		return false
+	}
+	return !slices.ContainsFunc(able, func(m *machine) bool { return !showsOutdatedCIB(m.cib.core.Root()) })
+}
+
+// showsOutdatedCIB reports whether crm_mon would show "Recovery Blocked" for a CIB.
+func showsOutdatedCIB(root *etree.Element) bool {
+	dc := document.Get(root, "dc-uuid")
+	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
+}
