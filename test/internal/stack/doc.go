@@ -89,7 +89,8 @@
 //     resource stops after steps that ought to be harmless, such as a refresh.
 //   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
 //     devices and the ring's timeouts take. Faults continue meanwhile, and no administrator
-//     steps in.
+//     steps in. A DC may wait longer while the status shows that its CIB may be outdated and its ring
+//     lacks a majority of CIB daemons.
 //   - G5: no replica gives up a write that a majority of replicas acknowledged.
 //
 // # Running
