@@ -20,6 +20,8 @@ type relations struct {
 	// bundles holds the IDs of all bundles. The name of a bundle's implicit resource begins with
 	// the bundle's ID, so these IDs are used to recognize such resources.
 	bundles []string
+	// configured holds the IDs of the resources in the configuration, none of which is implicit.
+	configured map[string]bool
 	// expansions maps each template and tag to the resources that it expands to in a
 	// constraint.
 	expansions map[string][]string
@@ -35,7 +37,7 @@ const capacityResource = "\x00capacity"
 // node or a resource is related to its container. If the placement strategy uses utilization, all
 // resources that have utilization are also related.
 func findRelations(cib *etree.Element) *relations {
-	r := &relations{parent: map[string]string{}, expansions: map[string][]string{}}
+	r := &relations{parent: map[string]string{}, configured: map[string]bool{}, expansions: map[string][]string{}}
 	conf := document.Child(cib, "configuration")
 	counts := false
 	for p := range document.All(document.Child(conf, "crm_config"), "nvpair") {
@@ -45,7 +47,7 @@ func findRelations(cib *etree.Element) *relations {
 	}
 	for top := range document.Children(document.Child(conf, "resources"), "") {
 		if top.Tag == "bundle" {
-			r.bundles = append(r.bundles, document.ID(top))
+			r.addBundle(document.ID(top))
 		}
 		if top.Tag != "template" {
 			r.readResource(top, counts)
@@ -72,10 +74,22 @@ func findRelations(cib *etree.Element) *relations {
 	return r
 }
 
+// addBundle records a bundle. Bundles such as "web" and "web-ip" share a set, because the names of
+// their implicit resources cannot always be told apart.
+func (r *relations) addBundle(id string) {
+	for _, other := range r.bundles {
+		if strings.HasPrefix(id, other+"-") || strings.HasPrefix(other, id+"-") {
+			r.join(other, id)
+		}
+	}
+	r.bundles = append(r.bundles, id)
+}
+
 func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	for e := range document.All(top, "") {
 		switch e.Tag {
 		case "primitive", "group", "clone", "master", "bundle":
+			r.configured[document.ID(e)] = true
 			r.join(document.ID(top), document.ID(e))
 			if t := document.Get(e, "template"); t != "" {
 				r.expansions[t] = append(r.expansions[t], document.ID(e))
@@ -164,11 +178,16 @@ func (r *relations) root(name string) string {
 // of the set: a resource, a remote node or a guest node.
 func (r *relations) setOf(name string) string {
 	name, _, _ = strings.Cut(name, ":")
-	if _, has := r.parent[name]; !has {
-		for _, b := range r.bundles {
-			if strings.HasPrefix(name, b+"-") {
-				name = b
-			}
+	if _, has := r.parent[name]; has || r.configured[name] {
+		return r.root(name)
+	}
+	// A replica's node is named after the bundle's primitive if another resource has its usual name.
+	if primitive, ok := strings.CutPrefix(name, "pcmk-internal-"); ok {
+		return r.root(primitive)
+	}
+	for _, b := range r.bundles {
+		if strings.HasPrefix(name, b+"-") {
+			return r.root(b)
 		}
 	}
 	return r.root(name)
