@@ -16,7 +16,35 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 			return collectiveFlags(a, k.children, n)
 		}
 	}
-	return collectiveFlags(a, b.bundle.containers(), n)
+	flags := collectiveFlags(a, b.bundle.containers(), n)
+	if b.isCompletedStart(a) && !slices.ContainsFunc(b.bundle.child.children, (*rsc).canStart) {
+		a.clear(runnable)
+		flags &^= runnable
+	}
+	return flags
+}
+
+// isCompletedStart reports whether an action marks the start of the primitive in a bundle. For Pacemaker, it
+// marks only the start of the containers, and so it does for a CIB that comes from Pacemaker.
+func (r *rsc) isCompletedStart(a *action) bool {
+	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
+}
+
+// canStart reports whether a primitive is able to start, or to keep running.
+func (r *rsc) canStart() bool {
+	return slices.ContainsFunc(r.findTask(taskStart, nil, false), func(a *action) bool { return a.is(runnable) })
+}
+
+// restartsInReplicaFor reports whether an action completes a restart of a bundle's primitive that affects an
+// action of another resource on node n. As for a clone, that is a restart of all instances or of one on that node.
+func (a *action) restartsInReplicaFor(then *action, n *node) bool {
+	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
+		return false
+	}
+	return a.rsc.losesRole(taskStop) || slices.ContainsFunc(a.rsc.bundle.replicas, func(rep *replica) bool {
+		_, ends := rep.child.roleChange(taskStop)
+		return ends && n != nil && rep.container.node() == n && rep.child.regainsRole(taskStop)
+	})
 }
 
 func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
@@ -26,17 +54,18 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 // blockPromotions handles a bundle whose promotion is ordered after an unrunnable action. It makes
 // the promotions of the instances inside the bundle unrunnable too. Pacemaker misses those
 // promotions, because it applies the ordering only to the containers, which are never promoted.
+// An asymmetrical order leaves an instance alone that is promoted already.
 func (b bundleVariant) blockPromotions(first, then *action, flags actionFlags, rel relation) changedActions {
 	if then.task != taskPromote || then.rsc != b.rsc || b.bundle.child == nil {
 		return 0
 	}
-	if !rel.is(relUnrunnableFirstBlocks) || flags.is(runnable) || !b.s.c.IsRunByQuorate() {
+	if rel&(relUnrunnableFirstBlocks|relAsymmetric) == 0 || flags.is(runnable) || !b.s.c.IsRunByQuorate() {
 		return 0
 	}
 	var ch changedActions
 	for _, instance := range b.bundle.child.primitives() {
 		for _, a := range instance.findTask(taskPromote, nil, false) {
-			if !a.is(runnable) {
+			if !a.is(runnable) || rel.is(relAsymmetric) && a.is(optional) {
 				continue
 			}
 			a.clearFlagDueTo(runnable, first)

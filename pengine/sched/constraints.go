@@ -51,14 +51,17 @@ func (s *scheduler) errorf(text string) {
 	}
 }
 
-// resource looks up a resource ID from a constraint. The ID may also be the name under which the
-// operation history records the instances of an anonymous clone. In that case, the clone is
-// returned.
+// resource looks up a resource ID from a constraint. The ID of a group or primitive inside a clone
+// stands for the clone. Pacemaker accepts such an ID only while it appears in the operation history,
+// and otherwise ignores the constraint. That is kept for a CIB that comes from Pacemaker.
 func (s *scheduler) resource(id string) *rsc {
 	if id == "" {
 		return nil
 	}
 	r := s.of[s.c.FindResource(id, status.MatchHistory)]
+	if r == nil && s.c.IsRunByQuorate() {
+		r = s.of[s.c.FindResource(id, status.MatchClone)]
+	}
 	if r != nil && r.ID != id {
 		r = r.top()
 	}

@@ -8,7 +8,8 @@ import "github.com/quorate/quorate/pengine/status"
 // futileActions holds the keys of the starts and promotions of clone instances that an earlier round
 // required but left out of the graph. Such an action is required again in every transition. If it made
 // its clone's action required too, as in Pacemaker, the resources that are ordered after the clone
-// would restart forever.
+// would restart forever. The same goes for the parts of a bundle, and for the pseudo action of an order
+// with clone-min or require-all=false if the stops or demotions that required it are blocked.
 //
 // A key has the value false if its action was in the graph of a later round. It then keeps that value.
 type futileActions map[string]bool
@@ -21,29 +22,51 @@ func (a *action) isFutile() bool { return a.s.futile[a.key] }
 func (s *scheduler) updateFutileActions() (changed bool) {
 	needed := s.clonesWithDependents()
 	for _, a := range s.actions {
-		if a.task != taskStart && a.task != taskPromote || !a.rsc.isVariant(status.Primitive) {
-			continue
-		}
 		switch futile, known := s.futile[a.key]; {
-		case futile && a.is(inGraph):
+		case futile && a.hasEffect():
 			s.futile[a.key], changed = false, true
-		case !known && !a.is(optional) && !a.is(inGraph) && needed[a.rsc.top()]:
-			if own := a.rsc.top().latestAction("", a.task, nil); own != nil && own.is(inGraph) {
-				s.futile[a.key], changed = true, true
-			}
+		case !known && a.isRequiredInVain(needed):
+			s.futile[a.key], changed = true, true
 		}
 	}
 	return changed
 }
 
-// clonesWithDependents returns the clones whose actions can restart other resources. The result is
-// empty for a CIB that comes from Pacemaker.
-func (s *scheduler) clonesWithDependents() map[*rsc]bool {
-	found := map[*rsc]bool{}
+// hasEffect reports whether the finished graph does what an action stands for.
+func (a *action) hasEffect() bool {
+	if a.minRunnable > 0 {
+		_, _, falls := a.fallsBelowMinimum()
+		return falls
+	}
+	return a.is(inGraph)
+}
+
+// isRequiredInVain reports whether an action has no effect, but may restart other resources.
+func (a *action) isRequiredInVain(needed map[*status.Resource]bool) bool {
+	switch {
+	case a.is(optional):
+		return false
+	case a.minRunnable > 0:
+		return !a.hasEffect() && a.s.c.IsRunByQuorate()
+	case a.task != taskStart && a.task != taskPromote, !a.rsc.isVariant(status.Primitive), a.hasEffect():
+		return false
+	}
+	collective := a.rsc.Top(true)
+	if !needed[collective] && !needed[a.rsc.Top(false)] {
+		return false
+	}
+	own := a.s.of[collective].latestAction("", a.task, nil)
+	return own != nil && own.is(inGraph)
+}
+
+// clonesWithDependents returns the clones and bundles whose actions can restart other resources. The
+// result is empty for a CIB that comes from Pacemaker.
+func (s *scheduler) clonesWithDependents() map[*status.Resource]bool {
+	found := map[*status.Resource]bool{}
 	for _, o := range s.orderings {
-		if o.rel.is(relFirstImpliesThen) && o.first.isVariant(status.Clone) && o.then != nil && o.then.top() != o.first &&
-			s.c.IsRunByQuorate() {
-			found[o.first] = true
+		if o.rel.is(relFirstImpliesThen) && o.first != nil && o.first.Variant >= status.Clone && o.then != nil &&
+			o.then.Top(true) != o.first.Top(true) && s.c.IsRunByQuorate() {
+			found[o.first.Resource] = true
 		}
 	}
 	return found

@@ -9,31 +9,11 @@ import "slices"
 // the transition leaves too few prerequisites in their role for a while, it requires the action, so
 // that the dependent resources stop first and start again afterward. It ignores all other actions.
 func (a *action) restartBelowMinimum() {
-	if a.minRunnable == 0 || !a.is(runnable) {
+	if a.minRunnable == 0 || !a.is(runnable) || a.isFutile() {
 		return
 	}
-	var prerequisites []*rsc
-	keeping, ending, task := 0, false, ""
-	for _, in := range a.before {
-		r := in.action.rsc
-		if !in.rel.is(relMinRunnable) || slices.Contains(prerequisites, r) {
-			continue
-		}
-		switch instanceTask(in.action) {
-		case taskStart, taskStarted:
-			task = taskStop
-		case taskPromote, taskPromoted:
-			task = taskDemote
-		default:
-			return
-		}
-		prerequisites = append(prerequisites, r)
-		ending = ending || r.losesRole(task)
-		if r.keepsRole(task) {
-			keeping++
-		}
-	}
-	if !ending || keeping >= a.minRunnable {
+	prerequisites, task, falls := a.fallsBelowMinimum()
+	if !falls {
 		return
 	}
 	if task == taskDemote {
@@ -45,6 +25,32 @@ func (a *action) restartBelowMinimum() {
 	if a.is(optional) {
 		a.require()
 	}
+}
+
+// fallsBelowMinimum reports whether too few prerequisites of such a pseudo action keep their role. It also
+// returns the prerequisites, and the task that ends the role.
+func (a *action) fallsBelowMinimum() (prerequisites []*rsc, task string, falls bool) {
+	keeping, ending := 0, false
+	for _, in := range a.before {
+		r := in.action.rsc
+		if !in.rel.is(relMinRunnable) || slices.Contains(prerequisites, r) {
+			continue
+		}
+		switch instanceTask(in.action) {
+		case taskStart, taskStarted:
+			task = taskStop
+		case taskPromote, taskPromoted:
+			task = taskDemote
+		default:
+			return nil, "", false
+		}
+		prerequisites = append(prerequisites, r)
+		ending = ending || r.losesRole(task)
+		if r.keepsRole(task) {
+			keeping++
+		}
+	}
+	return prerequisites, task, ending && keeping < a.minRunnable
 }
 
 // delayMigrations makes the migrations of the resources that must start after an action wait for it

@@ -85,6 +85,9 @@ func (s *scheduler) addOrdering(o ordering) {
 
 // orderTasks orders a task of one resource before a task of another resource.
 func orderTasks(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
+	if first == then && firstTask == thenTask && first.s.c.IsRunByQuorate() {
+		return // the constraint names two members of one cloned group, and both stand for the clone
+	}
 	first.s.addOrdering(ordering{
 		first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), rel: rel,
 	})
@@ -337,7 +340,11 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 		if in.rel.is(relFirstImpliesThen) && first.restoresRoleFor(then) {
 			thenNode = nil // the dependent resource restarts wherever it runs
 		}
-		*ch |= s.updatePair(first, then, first.flagsFor(thenNode), then.flagsFor(firstNode), in)
+		flags := first.flagsFor(thenNode)
+		if in.rel.is(relFirstImpliesThen) && first.restartsInReplicaFor(then, thenNode) {
+			flags &^= optional
+		}
+		*ch |= s.updatePair(first, then, flags, then.flagsFor(firstNode), in)
 	} else if order(first, then, in.rel) {
 		*ch |= changedThen
 		in.rel = 0

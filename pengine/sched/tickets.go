@@ -40,7 +40,7 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 		return
 	}
 	t := s.c.Ticket(name)
-	x, ok := s.expandUnaryTags(s.withEnclosingClones(e), "rsc-role")
+	x, ok := s.expandUnaryTags(e, "rsc-role")
 	if !ok {
 		return
 	}
@@ -67,30 +67,6 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 	}
 	role, has := document.Lookup(x, "rsc-role")
 	s.addTicketDependency(x, r, t, optionalAttr{role, has})
-}
-
-// withEnclosingClones returns a ticket constraint that names a clone wherever e names a group or primitive
-// inside that clone. Pacemaker ignores such a constraint, unless it names a primitive that has a history, so
-// the resource can run without its ticket.
-func (s *scheduler) withEnclosingClones(e *etree.Element) *etree.Element {
-	if !s.c.IsRunByQuorate() {
-		return e
-	}
-	replace := func(x *etree.Element, attr string) {
-		id := document.Get(x, attr)
-		if id == "" || s.resource(id) != nil {
-			return
-		}
-		if inner := s.c.FindResource(id, status.MatchClone); inner != nil {
-			document.Set(x, attr, inner.Top(false).ID)
-		}
-	}
-	e = document.Clone(e)
-	replace(e, "rsc")
-	for ref := range document.All(e, "resource_ref") {
-		replace(ref, "id")
-	}
-	return e
 }
 
 func (s *scheduler) addTicketDependency(e *etree.Element, r *rsc, t *status.Ticket, spec optionalAttr) {
