@@ -262,7 +262,10 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	if primary.has(unassigned) {
 		return 0
 	}
-	if col.dependent.Variant > status.Group {
+	// Pacemaker pairs a clone or bundle with any replica, and then ignores the colocation unless that one is promoted.
+	needsPromotedHost := col.score >= infinity && col.primaryRole == status.RolePromoted &&
+		col.dependentRole == status.RoleUnknown && dependent.has(unassigned) && b.s.c.IsRunByQuorate()
+	if col.dependent.Variant > status.Group && !needsPromotedHost {
 		if c := compatibleContainer(dependent, primary); c != nil {
 			return dependent.v.applyColocation(dependent, c, col, true)
 		}

@@ -125,6 +125,10 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 		}
 		return 0
 	}
+	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
+		c.s.c.IsRunByQuorate() {
+		return col.applyToPromotionPriority(dependent, primary) // Pacemaker promotes on any node
+	}
 	if col.score >= infinity {
 		var nodes []*nodeScore
 		for _, k := range primary.children {

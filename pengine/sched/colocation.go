@@ -102,14 +102,18 @@ func compareSides(a, b *rsc) int {
 
 // addColocations adds colocations to a list. If the list is not empty, it reproduces a Pacemaker
 // quirk that affects scores: it inserts the first new colocation in place of each new one. For
-// example, adding A, B and C inserts A three times.
+// example, adding A, B and C inserts A three times. In a Quorate cluster, B and C are inserted
+// themselves if they are mandatory.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)
 		return
 	}
-	for range more {
-		insertSorted(list, more[0], dependent)
+	for _, c := range more {
+		if c.score > -infinity && c.score < infinity || !c.primary.s.c.IsRunByQuorate() {
+			c = more[0]
+		}
+		insertSorted(list, c, dependent)
 	}
 }
 

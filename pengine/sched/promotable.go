@@ -400,7 +400,11 @@ func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
 // applyToPromotionPriority applies a colocation between two roles to the dependent's promotion
 // priority.
 func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
-	if findPairedInstance(dependent, primary, c.primaryRole, false, c.attr) != nil {
+	placed := dependent
+	if n := dependent.assignedTo().on(); n != nil && dependent.isInBundleOn(n) && dependent.s.c.IsRunByQuorate() {
+		placed = dependent.s.of[n.Connection.Launcher] // the primary runs beside the container, not in it
+	}
+	if findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil {
 		dependent.Priority = dependent.Priority.Add(c.score)
 		return c.score
 	}
