@@ -376,7 +376,7 @@ func (c *Core) onGroupLost() {
 func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	before := c.members
 	if ch.Ring.Seq >= c.ringID.Seq {
-		c.ringID = ch.Ring
+		c.enterRing(ch.Ring)
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
 		// The ring has changed since the snapshot, or this node's stack was restarted.

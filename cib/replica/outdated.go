@@ -18,8 +18,9 @@ const outdatedTicks = 20
 type freshness struct {
 	// upToDate is set when a term is established. It is cleared whenever other replicas may go on to
 	// acknowledge writes without this one: when the node loses quorum, when this replica drops out
-	// of the group or is excluded from it, and when a member's node leaves the ring. Quorum views
-	// alone would not be enough, because a slow reader may never see the one that lacks quorum.
+	// of the group or is excluded from it, when a member's node leaves the ring, and in the case that
+	// [Core.enterRing] describes. Quorum views alone would not be enough, because a slow reader may
+	// never see the one that lacks quorum.
 	upToDate bool
 	// The hadAllWrites flag is set if the replica has been in a group that is entitled to a term,
 	// and has neither lost quorum nor dropped out of the group since. Unlike upToDate, it needs no
@@ -29,6 +30,16 @@ type freshness struct {
 	// [Core.checkCompanions] last ran.
 	companions []messaging.NodeID
 	waited     int // ticks for which a write has waited for the other replicas
+}
+
+// enterRing records the ID of the latest ring. Only the nodes in the group are known to have stayed with
+// this one since the previous ring. If they are fewer than half, the others may have formed a majority
+// in between, for example while this node was paused.
+func (c *Core) enterRing(id messaging.RingID) {
+	if id.Seq > c.ringID.Seq && c.ring != nil && 2*len(nodesOf(c.members)) < len(c.ring.Nodes) {
+		c.fresh.upToDate = false
+	}
+	c.ringID = id
 }
 
 // checkCompanions clears the hadAllWrites flag if nodes have joined the ring that may have been part of a

@@ -44,7 +44,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.fresh.upToDate = c.fresh.upToDate && view.Quorate
 	c.fresh.hadAllWrites = c.fresh.hadAllWrites && view.Quorate
 	if view.Ring.Seq > c.ringID.Seq {
-		c.ringID = view.Ring
+		c.enterRing(view.Ring)
 		c.checkpoint()
 	}
 	c.checkCompanions()
