@@ -17,6 +17,7 @@ func (c *Core) deliver(ev *Deliver) {
 	from, body := ev.From, ev.Body
 	if ev.Transitional {
 		c.leaveTerm()
+		c.noteAttrNames(c.had.separations + 1) // the members that have left will not see this message
 	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
 		return // this replica is in no group or is excluded, or the sender is excluded

@@ -81,7 +81,7 @@ func (c *Core) submitUpdate(id uint64, up attrs.Update) {
 	switch {
 	case up.Flush:
 		c.submit(id, message{Kind: kindFlush, Name: up.Name})
-	case c.mode == ModeRefused || c.negotiated.version < versionBatchedAttrs:
+	case c.mustSendUnbatched():
 		c.submitUnbatched(id, up)
 	default:
 		if err := c.checkAccess(&message{Kind: kindAttr, Attr: &up}); err != nil {
@@ -93,9 +93,14 @@ func (c *Core) submitUpdate(id uint64, up attrs.Update) {
 	}
 }
 
+// mustSendUnbatched reports whether the group is known not to accept batches from this replica.
+func (c *Core) mustSendUnbatched() bool {
+	return c.mode == ModeRefused || c.negotiated.version != 0 && c.negotiated.version < versionBatchedAttrs
+}
+
 // submitUnbatched sends one update in the unbatched form that older releases understand.
 func (c *Core) submitUnbatched(id uint64, up attrs.Update) {
-	if c.mode != ModeAlone && (up.Utilization || up.DampenOnly && up.Pattern) {
+	if up.Utilization || up.DampenOnly && up.Pattern {
 		c.act(&Answer{ID: id, Err: &cib.Error{
 			Code: cib.CodeProtocol, Op: cib.OpModify, What: cib.OutcomeLater,
 			Msg: "Some nodes run a release that does not support this kind of update: upgrade them first",
@@ -113,9 +118,10 @@ func (c *Core) submitUnbatched(id uint64, up attrs.Update) {
 	c.submit(id, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
 }
 
-// sendBatch sends the queued updates as a batch, unless the previous batch is still in flight.
+// sendBatch sends the queued updates as a batch, unless the previous batch is still in flight. The
+// updates also wait until a protocol version has been negotiated, because their form depends on it.
 func (c *Core) sendBatch() {
-	for c.batchInFlight == 0 && len(c.queuedUpdates) > 0 {
+	for c.negotiated.version != 0 && c.batchInFlight == 0 && len(c.queuedUpdates) > 0 {
 		n, size := 0, 0
 		for n < min(len(c.queuedUpdates), maxUpdates) && size < maxUpdatesLen && (n == 0 || !c.queuedUpdates[n].up.Everywhere) {
 			size += len(c.queuedUpdates[n].up.Name) + len(c.queuedUpdates[n].up.Value)
@@ -126,7 +132,7 @@ func (c *Core) sendBatch() {
 		}
 		list := c.queuedUpdates[:n:n]
 		c.queuedUpdates = c.queuedUpdates[n:]
-		if c.mode == ModeRefused || c.negotiated.version < versionBatchedAttrs {
+		if c.mustSendUnbatched() {
 			c.resubmitSeparately(list, 0)
 			continue
 		}

@@ -388,7 +388,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	c.members = c.withoutExcluded(ch.Members)
 	if c.mode == ModeReady {
 		c.continuing = before
-		c.onMembersLeft(before)
+		c.onMembersLeft(before, ch.Left)
 	}
 	together := c.continuing
 	c.continuing = slices.DeleteFunc(slices.Clone(c.continuing), func(m messaging.MemberID) bool {

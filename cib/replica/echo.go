@@ -319,11 +319,12 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 
 // onMembersLeft re-evaluates the unacknowledged writes after members have left the group. The
 // remaining members have applied the same writes (virtual synchrony), but may not have stored them
-// yet.
-func (c *Core) onMembersLeft(before []messaging.MemberID) {
+// yet. A member that has left and joined again in one change may not have applied them.
+func (c *Core) onMembersLeft(before []messaging.MemberID, left []messaging.MemberChange) {
 	continuing := 0
 	for _, m := range before {
-		if slices.Contains(c.members, m) {
+		hasLeft := slices.ContainsFunc(left, func(l messaging.MemberChange) bool { return l.Member == m })
+		if slices.Contains(c.members, m) && !hasLeft {
 			continuing++
 		}
 	}

@@ -57,8 +57,8 @@ type attrHistory struct {
 // replica is separated from other members, because those members keep a copy of the attributes.
 func (c *Core) noteSeparation(members []messaging.MemberID) {
 	h := &c.had
-	if h.names == nil {
-		h.names, h.together = map[string]uint64{}, map[messaging.NodeID]uint64{}
+	if h.together == nil {
+		h.together = map[messaging.NodeID]uint64{}
 	}
 	h.separations++
 	for _, m := range members {
@@ -69,9 +69,18 @@ func (c *Core) noteSeparation(members []messaging.MemberID) {
 		oldest = min(oldest, n)
 	}
 	maps.DeleteFunc(h.names, func(_ string, n uint64) bool { return n < oldest })
+	c.noteAttrNames(h.separations)
+}
+
+// noteAttrNames records that this node had its current attributes at the given separation.
+func (c *Core) noteAttrNames(separation uint64) {
+	h := &c.had
+	if h.names == nil {
+		h.names = map[string]uint64{}
+	}
 	for nv := range document.All(document.Child(nodeState(c.root, c.node), "transient_attributes"), "nvpair") {
 		if name := document.Get(nv, "name"); h.names[name] > 0 || len(h.names) < maxOwnNames {
-			h.names[name] = h.separations
+			h.names[name] = separation
 		}
 	}
 }
@@ -127,7 +136,7 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	changed := false
 	for _, m := range c.members {
 		st := c.sync.states[m]
-		if st.Own == nil || st.Running && st.Lineage == source.Lineage {
+		if st.Own == nil || st.Running && st.Lineage == source.Lineage && st.Digest == source.Digest {
 			continue
 		}
 		c.table.Restore(st.Own.Entries)
