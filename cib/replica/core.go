@@ -113,6 +113,7 @@ type storage struct {
 	promiseAt  uint64 // index of the Persist for the proposed term; 0 after the promise is sent
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
+	savedSection  []byte       // the status section of that snapshot, even if it is too outdated to resume from
 	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket

@@ -31,6 +31,9 @@ type ownAttrs struct {
 	// deleted the attribute.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
+	// Saved is set if State comes from the snapshot of the member's previous process. It may then be
+	// older than the running members' copy, so it is used only if the cluster has lost the node's attributes.
+	Saved bool `codec:"s,omitempty"`
 }
 
 // isSetByCluster reports whether an attribute is one that the cluster sets on a node, such as
@@ -113,7 +116,12 @@ func (c *Core) ownAttrs() *ownAttrs {
 			own.Entries = append(own.Entries, e)
 		}
 	}
-	if state := nodeState(c.root, c.node); state != nil {
+	state := nodeState(c.root, c.node)
+	if c.savedSection != nil {
+		state = savedState(c.savedSection, c.node)
+		own.Saved = state != nil
+	}
+	if state != nil {
 		bare := document.New("node_state", "id", document.ID(state), "uname", document.Get(state, "uname"))
 		if sets := document.Child(state, "transient_attributes"); sets != nil {
 			bare.AddChild(document.Clone(sets))
@@ -127,6 +135,30 @@ func (c *Core) ownAttrs() *ownAttrs {
 	}
 	return own
 }
+
+// savedState returns a node's node_state element from the status section of a snapshot, or nil if
+// it has no transient attributes. It omits a request to shut down, which the controller repeats if it still applies.
+func savedState(status []byte, node messaging.NodeID) *etree.Element {
+	section, err := document.Parse(status)
+	if err != nil {
+		return nil
+	}
+	state := document.ChildWith(section, "node_state", "id", fmt.Sprint(node))
+	sets := document.Child(state, "transient_attributes")
+	if sets == nil {
+		return nil
+	}
+	for set := range document.Children(sets, "") {
+		if nv := document.ChildWith(set, "nvpair", "name", "shutdown"); nv != nil {
+			set.RemoveChild(nv)
+		}
+	}
+	return state
+}
+
+// isOnRecord reports whether a node_state element has more than the node's membership. If it has not, the
+// status section has never had the node's attributes, or the cluster has erased them with its history.
+func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
 // restoreAttrs restores node attributes in the chosen status section, and reports whether
 // it changed root. The status section may come from just one of the merging partitions.
@@ -145,6 +177,9 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 			continue // the member has no node state
 		}
 		state := nodeState(root, m.Node)
+		if st.Own.Saved && isOnRecord(state) {
+			continue
+		}
 		if state == nil {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true

@@ -62,6 +62,7 @@ func Start(cfg Config) *Core {
 		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
 	default:
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
+		c.savedSection = saved.Status.XML
 	}
 	return c
 }

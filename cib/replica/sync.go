@@ -270,7 +270,7 @@ func (c *Core) allStatesEqual() bool {
 // offersSnapshot reports whether a member has restored state from a snapshot. The digest that the
 // member sends does not cover that state.
 func (s *statement) offersSnapshot() bool {
-	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
+	return s.Resumed || !s.Running && s.Own != nil && (len(s.Own.Entries) > 0 || s.Own.Saved)
 }
 
 // sendParts sends the configuration, the status or both, if this member was chosen as their source.
@@ -342,6 +342,7 @@ func (c *Core) finishSync() {
 	}
 	c.reportDroppedGrants(c.former.grants, c.former.reason)
 	c.resume, c.former, c.record.Granted = nil, formerGrants{}, c.grants
+	c.savedSection = nil
 	if c.record.mark() != c.mark {
 		c.persist()
 	}
