@@ -70,13 +70,20 @@ func (w *writer) claimRole() {
 // another DC.
 func (w *writer) removeEntries(what, path string, then func(cib.Version, error)) {
 	w.writeThen(what, cib.Request{Op: cib.OpDelete, XPath: rootWithDC(w.UUID()) + path}, func(v cib.Version, err error) {
-		w.whenSeen(v, func() {
-			if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() {
-				err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB names another DC"}
-				w.retryLater(what, err)
-			}
-			then(v, err)
-		})
+		w.checkDeletion(what, v, err, func(err error) { then(v, err) })
+	})
+}
+
+// checkDeletion takes the answer to a deletion that depends on dc-uuid, and calls then once the local
+// copy of the CIB shows the result. It passes an error if the deletion has had no effect because the
+// CIB names another DC.
+func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(error)) {
+	w.whenSeen(v, func() {
+		if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() {
+			err = &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpDelete, Msg: "the CIB names another DC"}
+			w.retryLater(what, err)
+		}
+		then(err)
 	})
 }
 
@@ -141,14 +148,17 @@ func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	w.mergeIntoRoot(what, root)
 }
 
-// deleteStatus deletes a part of a node's status, and marks the resulting change as expected.
+// deleteStatus deletes a part of a node's status, and marks the resulting change as expected. It fails
+// if the CIB names another DC.
 func (w *writer) deleteStatus(uuid, xpath string, then func(error)) {
 	w.deleting[uuid]++
 	w.writeIfDC(w.UUID(), "delete "+xpath, cib.Request{Op: cib.OpDelete, XPath: xpath}, func(v cib.Version, err error) {
-		w.whenSeen(v, func() { w.deleting[uuid]-- })
-		if then != nil {
-			then(err)
-		}
+		w.checkDeletion("delete "+xpath, v, err, func(err error) {
+			w.deleting[uuid]--
+			if then != nil {
+				then(err)
+			}
+		})
 	})
 }
 

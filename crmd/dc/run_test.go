@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine"
@@ -73,6 +74,7 @@ func TestLateAnswerConfirmsTheRenumberedAction(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := controllerWith(t, "")
+			document.Set(d.Root, "dc-uuid", d.UUID())
 			d.transitions.startTransition(graphOf(tc.action), pengine.Reply{}, nil)
 			first := d.transitions.run
 			tc.fire(d, first.actions[1])

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The CIB can name another DC for a moment, after a merge or a refused claim. A deletion then succeeds without
+// effect. The DC must not admit a node whose earlier boot has left a request for fencing in the CIB.
+func TestNodeIsNotAdmittedUntilItsOldAttributesAreErased(t *testing.T) {
+	for dc, erased := range map[string]bool{"1": true, "3": false} {
+		d := controllerWith(t, `<node_state id="2" uname="node2"><transient_attributes id="2"><instance_attributes id="status-2">`+
+			`<nvpair id="status-2-terminate" name="terminate" value="true"/></instance_attributes></transient_attributes></node_state>`)
+		document.Set(d.Root, "validate-with", "none")
+		document.Set(d.Root, "dc-uuid", dc)
+		n := d.Peers.Get(2)
+		n.Name = "node2"
+		d.Record(n).Attributes.Stale = true
+		admitted := false
+		d.joins.register(n, false, func(err error) { admitted = err == nil })
+		sent := d.Take()
+		d.Root = afterWrites(d.Root, sent)
+		for _, w := range actionsOf[step.Write](sent) {
+			d.WriteDone(w.Token, cib.Version{}, nil)
+		}
+		if d.states.hasAttributes(n) == erased {
+			t.Fatalf("DC %s: the scenario has not been set up", dc)
+		}
+		if stale := d.Record(n).Attributes.Stale; admitted != erased || stale == erased {
+			t.Errorf("DC %s: admitted is %t, and to be erased again is %t", dc, admitted, stale)
+		}
+	}
+}
