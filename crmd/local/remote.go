@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
@@ -341,17 +342,20 @@ func (l *Node) onRemoteFenced(e fencing.Event) {
 }
 
 // drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the
-// connection is unmanaged, the remote node is disconnected and its resources keep running.
+// connection is unmanaged or the node is in maintenance, the node is disconnected and its resources
+// keep running.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
 		return
 	}
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
-		if n := c.FindNode(r.name); n != nil && n.Connection != nil && !n.Connection.Is(status.Managed) {
+		if n := c.FindNode(r.name); n != nil && n.Connection != nil && (n.Maintenance || !n.Connection.Is(status.Managed)) {
 			l.Log(step.Info, "an unmanaged remote node is shutting down; its resources are not stopped", "node", r.name)
 			if self := c.FindNode(l.name); self != nil && self.Maintenance {
 				r.releasedBy = l.name
+			} else if value.True(n.Attrs["maintenance"]) {
+				r.releasedBy = r.name
 			}
 			l.detachBeforeAction(r.name, "stop")
 			l.stopConnection(r.name)

@@ -18,8 +18,9 @@ import (
 const (
 	// AddressAttr, on node_state, holds the [ConnectionAddress] of the machine that the node's history describes.
 	AddressAttr = "address"
-	// ReleasedByAttr names the cluster node in maintenance that held the connection when the remote
-	// daemon shut down without stopping its resources. Like [CleanDisconnectAttr], it belongs to the lrm element.
+	// ReleasedByAttr names the node whose maintenance let the remote daemon shut down without stopping its
+	// resources. That is the holder of the connection, or the remote or guest node itself. Like
+	// [CleanDisconnectAttr], the attribute belongs to the lrm element.
 	ReleasedByAttr = "released_by"
 )
 
@@ -56,8 +57,9 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 }
 
 // extendHolderMaintenance keeps a connection unmanaged after the remote daemon has shut down, for as
-// long as its last holder stays in maintenance. That maintenance is the reason why the node's resources
-// were left running, so the node must not be fenced for them.
+// long as the node in [ReleasedByAttr] stays in maintenance. That maintenance is the reason why the
+// resources were left running, so their node must not be fenced for them. An idle remote node needs no
+// such protection, but an idle guest would be restarted if its connection failed to start.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
@@ -65,7 +67,7 @@ func (c *Cluster) extendHolderMaintenance() {
 			continue
 		}
 		n, holder := c.FindNode(document.Get(state, "uname")), c.FindNode(name)
-		if n == nil || n.Connection == nil || holder == nil || !n.hasActiveHistory(c) {
+		if n == nil || n.Connection == nil || holder == nil || !n.IsGuest() && !n.hasActiveHistory(c) {
 			continue
 		}
 		transient := map[string]string{}
