@@ -112,6 +112,7 @@ func runStages(
 		s.probeBeforePromoting,
 		s.awaitRelatedProbes,
 		s.awaitHiddenDependents,
+		s.awaitRemotePrerequisites,
 		s.keepRemovedNodesKnown,
 		s.makeGraph,
 		s.recheckAfterHolds,

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// The holder loses quorum, and stops r2 and then r0. The other partition does not see those stops.
+func TestDependentWaitsForTheStateOfARemoteNodeAfterItsHolderWasCutOff(t *testing.T) {
+	for name, config := range map[string][]string{
+		"the holder has released the node":  nil,
+		"the holder has kept the node":      {"far stop"},
+		"the stop of r0 is still under way": {"r0 stop"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := withEditedRemotes(t)
+			holder := c.nodes[c.holderOf(c.remote("far"))]
+			c.modify("constraints", `<rsc_location id="l3" rsc="r2" node="`+holder.name+`" score="1000"/>
+<rsc_order id="ord" first="r0" then="r2"/>`)
+			c.runFor(10 * time.Second)
+			c.slow["far start"] = time.Second
+			for _, op := range config {
+				c.slow[op] = 5 * time.Second
+			}
+			stops, starts := c.countLogged("stopped r0"), c.countLogged("starts r2")
+			c.split(map[int]int{holder.i: 1})
+			c.waitFor("start of r2", time.Minute, func() bool { return c.countLogged("starts r2") > starts })
+			if c.countLogged("stopped r0") == stops || c.runningOn("r0") == "" {
+				c.fatalf("r2 started while r0 was stopped or stopping")
+			}
+		})
+	}
+}

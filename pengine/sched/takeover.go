@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import "slices"
+
+// awaitRemotePrerequisites makes starts and promotions wait for the connection to each remote node that
+// seems to run one of their prerequisites. The former holder of that connection may have stopped or demoted
+// the prerequisite while it was cut off. The new connection brings the node's history up to date, and any
+// change in that history aborts the transition.
+//
+// Pacemaker does not wait. For compatibility, the orderings are omitted for a CIB that comes from Pacemaker.
+func (s *scheduler) awaitRemotePrerequisites() {
+	connects := s.connectionStartsByResource()
+	if len(connects) == 0 || !s.c.IsRunByQuorate() {
+		return
+	}
+	needs := s.startRequirements()
+	for _, a := range s.actions {
+		if a.task != taskStart && a.task != taskPromote || a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() {
+			continue
+		}
+		var awaited []*action
+		for _, p := range needs.of(a.rsc) {
+			for _, start := range connects[p] {
+				if !slices.Contains(awaited, start) {
+					awaited = append(awaited, start)
+				}
+			}
+		}
+		for _, start := range awaited {
+			if !s.dependsOn(start, a, map[*action]bool{}) {
+				order(start, a, relOrdered)
+			}
+		}
+	}
+}
+
+// connectionStartsByResource maps the resources on remote nodes to the planned starts of those nodes' connections.
+func (s *scheduler) connectionStartsByResource() map[*rsc][]*action {
+	connects := map[*rsc][]*action{}
+	for _, n := range s.nodes {
+		if !n.IsRemote() || n.Connection == nil || !n.Online || n.Unclean {
+			continue
+		}
+		start := s.of[n.Connection].latestAction("", taskStart, nil)
+		if start == nil || start.is(pseudo) || !start.belongsInGraph() {
+			continue
+		}
+		for _, r := range n.Running {
+			connects[s.of[r]] = append(connects[s.of[r]], start)
+		}
+	}
+	return connects
+}
