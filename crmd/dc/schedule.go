@@ -129,8 +129,8 @@ const maxFollowUps = 3
 // remaining moves would restart that resource at some later time, after an unrelated
 // event.
 //
-// Another run also follows the fencing of a node in maintenance, which frees its resources, and
-// the stop of a connection, which may have to start again with a new address.
+// Another run also follows an action that the scheduler has marked, such as the fencing of a node in
+// maintenance, and the stop of a connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
 	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough
@@ -150,9 +150,9 @@ func needsFollowUp(a *graph.Action) bool {
 	case "start":
 		return a.Attr("CRM_meta_globally_unique") == "true"
 	case "stop":
-		return a.OfConnection()
-	case "stonith":
-		return a.Attr("CRM_meta_replan") == "true"
+		if a.OfConnection() {
+			return true
+		}
 	}
-	return false
+	return a.Attr("CRM_meta_replan") == "true"
 }

@@ -97,3 +97,26 @@ func (s *scheduler) awaitRemovedReplicas() {
 		}
 	}
 }
+
+// banFutureContainers keeps a container off remote and guest nodes while the name of its guest still belongs
+// to a removed node. It would have to leave them as soon as it has its guest.
+func (s *scheduler) banFutureContainers() {
+	for _, id := range s.c.Postponed {
+		if r := s.of[s.c.FindResource(id, status.MatchExact)]; r != nil && r.Variant == status.Primitive {
+			r.avoidRemoteNodes()
+		}
+	}
+}
+
+// replanPostponedChanges asks for another plan after each stop or fencing that may let a postponed change
+// take effect.
+func (s *scheduler) replanPostponedChanges() {
+	if len(s.c.Postponed) == 0 {
+		return
+	}
+	for _, a := range s.actions {
+		if a.task == taskStop || a.task == taskFence {
+			a.meta.set("replan", "true")
+		}
+	}
+}

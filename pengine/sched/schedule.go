@@ -94,6 +94,7 @@ func runStages(
 		s.applyNodeCriteria,
 		s.freezePlacement,
 		s.internalConstraints,
+		s.banFutureContainers,
 		s.checkHistory,
 		s.holdMigrations,
 		s.assignResources,
@@ -114,6 +115,7 @@ func runStages(
 		s.awaitHiddenDependents,
 		s.awaitRemotePrerequisites,
 		s.keepRemovedNodesKnown,
+		s.replanPostponedChanges,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {

@@ -43,6 +43,8 @@ const (
 	remoteCommand = "/usr/sbin/pacemaker-remoted"
 )
 
+var containerRuntimes = []string{"docker", "podman"}
+
 // Parts returns the replica's resources that are not nil.
 func (rep *BundleReplica) Parts() []*Resource {
 	var out []*Resource
@@ -175,7 +177,7 @@ type bundleSpec struct {
 func (c *Cluster) unpackBundle(r *Resource) error {
 	s := &bundleSpec{c: c, r: r, subdirs: map[int]bool{}}
 	r.Bundle = &Bundle{}
-	for _, agent := range []string{"docker", "podman"} {
+	for _, agent := range containerRuntimes {
 		s.launch = document.Child(r.XML, agent)
 		if s.launch != nil {
 			r.Bundle.Agent = agent
@@ -194,6 +196,11 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 	s.perHost = parseIntAtLeast(document.Get(s.launch, "replicas-per-host"), 1, 1)
 	if s.perHost == 1 {
 		r.Clear(Unique)
+	}
+	if former := s.formerRuntime(); former != "" {
+		c.warnf("bundle %s has to stop its %s containers before it can use %s", r.ID, former, r.Bundle.Agent)
+		r.Bundle.Agent, c.Postponed = former, append(c.Postponed, r.ID)
+		defer r.disable() // its parts do not exist yet
 	}
 	r.Bundle.Image = document.Get(s.launch, "image")
 	s.network = document.Child(r.XML, "network")

@@ -31,6 +31,9 @@ type Cluster struct {
 	Quorate         bool
 	HaveFencing     bool // a fence device or a watchdog is configured
 	HaveRemoteNodes bool
+	// Postponed lists the containers and bundles whose new configuration takes effect only after a
+	// former guest or remote node has been emptied or fenced.
+	Postponed       []string
 	EnableUnfencing bool
 	Sanitized       bool // private parameters were removed, so compare secure digests
 	Options         Options

@@ -118,6 +118,11 @@ func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool) {
 		document.ChildWith(c.resourcesXML, "", "id", name) != nil {
 		return
 	}
+	if !nodeOnly && c.isFormerMachineInUse(name, document.ID(e)) {
+		c.warnf("%s becomes the guest node of %s once its former machine has been emptied or fenced", name, document.ID(e))
+		c.Postponed = append(c.Postponed, document.ID(e))
+		return
+	}
 	c.createRemoteNode(name)
 	if nodeOnly {
 		return

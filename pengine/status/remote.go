@@ -105,8 +105,7 @@ func showsStopped(history *etree.Element) bool {
 func (n *Node) hasActiveHistory(c *Cluster) bool {
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	for history := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
-		ops, _, stop := SortedHistory(history)
-		if slices.ContainsFunc(ops[stop+1:], mayHaveRun) {
+		if showsActive(history) {
 			return true
 		}
 	}
