@@ -84,8 +84,10 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.refusal = refusal{}
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, g.Clock.Now())
-	if err != nil {
-		g.claims[controllerUser] = claim{} // drop the rejected timeout, so that SBD can still use the watchdog
+	if err != nil && timeout != was.timeout {
+		// Drop the rejected timeout, so that SBD can still use the watchdog. A failed renewal keeps its
+		// deadline, because the other nodes still rely on it.
+		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
 		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
