@@ -11,10 +11,12 @@ import (
 
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
 )
 
 type simMailbox struct {
 	watcher  string
+	slot     string        // the slot that the watcher reads, or "" if it is always the right one
 	released bool          // the controller has left and allowed the watcher to stop
 	sound    time.Duration // when the controller last told the executor that no device is fencing the node
 }
@@ -23,7 +25,11 @@ func (n *simNode) vouch(e step.Vouch) {
 	if e.Sound {
 		n.sbd.sound = n.c.now
 	}
-	n.deliverLater("vouch", 0, step.Vouched{Watcher: n.sbd.watcher})
+	watcher := n.sbd.watcher
+	if n.sbd.slot != "" && !strings.EqualFold(n.sbd.slot, e.Slot) {
+		watcher = lrmd.WrongSlot
+	}
+	n.deliverLater("vouch", 0, step.Vouched{Watcher: watcher})
 }
 
 func withSBD(t *testing.T, config, watcher string) *cluster {

@@ -86,7 +86,7 @@ func (e *Engine) vouch(x step.Vouch) {
 		// A ring that is still forming may end up without this node.
 		x.Sound = err == nil && st.View.Quorate && st.State == "operational"
 	}
-	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound})
+	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound, Slot: x.Slot})
 	v.watched = v.watched || watcher != ""
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }

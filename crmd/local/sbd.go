@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -40,6 +41,7 @@ type sbdState struct {
 	wanted            bool          // a fence device that sends poison pills is configured
 	answered          bool          // the executor has reported whether a program watches the SBD disks
 	watcher           string        // the value for the MailboxWatcher attribute of this node's node_state
+	slot              string        // the slot to which fence devices send this node's poison pills
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
 	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
@@ -55,13 +57,35 @@ type sentPill struct {
 func (l *Node) configureSBD() {
 	m := &l.mailbox
 	m.wanted = l.Options.Bool("stonith-enabled") && sendsPills(document.Section(l.Root, "resources"))
-	m.longest = 0
+	m.longest, m.slot = 0, l.addressedSlot()
 	if m.wanted {
 		m.longest = l.longestSBDFencing()
 	}
 	if !m.timerSet && (m.wanted || !m.answered) {
 		l.vouchTick()
 	}
+}
+
+// addressedSlot returns the SBD slot to which fence devices send this node's poison pills. Without such a
+// device it returns the node's name, because a device may be added while the node is away. If the devices
+// disagree, the result lists their slots, and no watcher matches it.
+func (l *Node) addressedSlot() string {
+	if !sendsPills(document.Section(l.Root, "resources")) {
+		return l.name
+	}
+	var slots []string
+	for _, d := range slices.Concat(fencing.Levels(l.Root, fencing.Registered(l.Root, l.Now.Wall, l.name), l.name)...) {
+		if can, _ := d.Targets(l.name); !can || !fencing.SendsPills(d.Agent) {
+			continue
+		}
+		slot := cmp.Or(d.Params["plug"], d.Params["port"])
+		if slot == "" || strings.EqualFold(slot, "dynamic") {
+			slot = d.Options.Port(l.name)
+		}
+		slots = append(slots, strings.ToLower(slot))
+	}
+	slices.Sort(slots)
+	return cmp.Or(strings.Join(slices.Compact(slots), " and "), l.name)
 }
 
 func (l *Node) longestSBDFencing() (longest time.Duration) {
@@ -98,7 +122,7 @@ func (l *Node) vouchTick() {
 	if m.wanted {
 		l.requestEcho()
 	}
-	l.Emit(step.Vouch{Sound: l.isSafeFromFencing(), DecidedAt: l.Now.Mono})
+	l.Emit(step.Vouch{Sound: l.isSafeFromFencing(), DecidedAt: l.Now.Mono, Slot: m.slot})
 	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedInterval})
 	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld &&
 		document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {
@@ -144,6 +168,8 @@ func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 func (l *Node) Vouched(ev step.Vouched) bool {
 	m, was := &l.mailbox, l.WatchesSBD
 	switch {
+	case ev.Err == nil && ev.Watcher == lrmd.WrongSlot:
+		m.answered, m.watcher, l.WatchesSBD = true, fencing.NoWatcher, true
 	case ev.Err == nil:
 		m.answered, m.watcher, l.WatchesSBD = true, cmp.Or(ev.Watcher, fencing.NoWatcher), ev.Watcher != ""
 	case errors.Is(ev.Err, errors.ErrUnsupported):

@@ -13,6 +13,8 @@ type Vouch struct {
 	Sound bool
 	// DecidedAt is the time of the decision. A report that comes too long after it must be dropped.
 	DecidedAt time.Duration
+	// Slot is the SBD slot to which fence devices send this node's poison pills.
+	Slot string
 }
 
 // Vouched is the result of a [Vouch] action.

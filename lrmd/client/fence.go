@@ -244,7 +244,7 @@ func bootDeadline(ctx context.Context) *durationpb.Duration {
 // older release, Vouch returns [errors.ErrUnsupported]. After the deadline of ctx, the
 // executor no longer accepts that the node is sound.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
-	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left, Deadline: bootDeadline(ctx)})
+	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left, Slot: s.Slot, Deadline: bootDeadline(ctx)})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
 		return "", errors.ErrUnsupported
 	}

@@ -71,6 +71,7 @@ type Guard struct {
 	reliedOn     bool          // guarded by mu; stateFile exists
 	unchecked    []string      // guarded by mu; the unchecked disks that stateFile lists
 	loggedFaults string        // guarded by mu; the faults that were last logged
+	loggedSlot   string        // guarded by mu; the unwatched slot that was last logged
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -125,7 +126,8 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 }
 
 // Vouch records the controller's report on the node's health. It returns the name of the
-// program that monitors this node's SBD slots, or "" if there is none.
+// program that monitors this node's SBD slots, or "" if there is none. It returns
+// [lrmd.WrongSlot] if this Guard monitors a different slot than the report names.
 func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -139,7 +141,23 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	case !s.Left && !g.reliedOn:
 		err = g.saveLocked()
 	}
-	return "lrmd", errors.Join(err, g.applyLocked(s.Sound))
+	return g.watcherOfLocked(s.Slot), errors.Join(err, g.applyLocked(s.Sound))
+}
+
+// watcherOfLocked checks that this Guard reads the slot to which poison pills are sent. A pill in any other
+// slot would count as delivered while the node keeps running. Older controllers name no slot.
+func (g *Guard) watcherOfLocked(slot string) string {
+	if slot == "" || strings.EqualFold(slot, g.settings.Node) {
+		g.loggedSlot = ""
+		return "lrmd"
+	}
+	if slot != g.loggedSlot {
+		g.loggedSlot = slot
+		g.Log.Error("SBD cannot fence this node, because it watches a different slot than the fence devices write to",
+			"watched", g.settings.Node, "written", slot,
+			"remedy", `set SBD_OPTS="-n NAME" in /etc/default/quorate and restart the stack, or correct pcmk_host_map`)
+	}
+	return lrmd.WrongSlot
 }
 
 func (g *Guard) isSBDRunning() bool {

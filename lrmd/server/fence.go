@@ -116,6 +116,8 @@ func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil
 	}
-	watcher, err := s.power.Vouch(lrmd.Standing{Sound: req.GetSound() && !isLate(ctx, req.GetDeadline()), Left: req.GetLeft()})
+	watcher, err := s.power.Vouch(lrmd.Standing{
+		Sound: req.GetSound() && !isLate(ctx, req.GetDeadline()), Left: req.GetLeft(), Slot: req.GetSlot(),
+	})
 	return &lrmdv1.VouchResponse{Watcher: watcher}, err
 }

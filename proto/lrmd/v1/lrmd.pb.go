@@ -1634,7 +1634,9 @@ type VouchRequest struct {
 	// The node has left the cluster cleanly.
 	Left bool `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
 	// The reading of CLOCK_BOOTTIME after which the node no longer counts as sound. Older controllers omit it.
-	Deadline      *durationpb.Duration `protobuf:"bytes,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	Deadline *durationpb.Duration `protobuf:"bytes,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	// The SBD slot to which fence devices send the node's poison pills. Older controllers omit it.
+	Slot          string `protobuf:"bytes,4,opt,name=slot,proto3" json:"slot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1690,10 +1692,17 @@ func (x *VouchRequest) GetDeadline() *durationpb.Duration {
 	return nil
 }
 
+func (x *VouchRequest) GetSlot() string {
+	if x != nil {
+		return x.Slot
+	}
+	return ""
+}
+
 // VouchResponse names the program that monitors the node's SBD disks.
 type VouchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Either "lrmd", "sbd" or empty.
+	// Either "lrmd", "sbd" or empty, or "wrong-slot" if lrmd watches a different slot than the request names.
 	Watcher       string `protobuf:"bytes,1,opt,name=watcher,proto3" json:"watcher,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1850,11 +1859,12 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x125\n" +
 	"\bdeadline\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\"\"\n" +
 	"\fFeedResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"o\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x83\x01\n" +
 	"\fVouchRequest\x12\x14\n" +
 	"\x05sound\x18\x01 \x01(\bR\x05sound\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\bR\x04left\x125\n" +
-	"\bdeadline\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\")\n" +
+	"\bdeadline\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\x12\x12\n" +
+	"\x04slot\x18\x04 \x01(\tR\x04slot\")\n" +
 	"\rVouchResponse\x12\x18\n" +
 	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
 	"\bExecutor\x12<\n" +
