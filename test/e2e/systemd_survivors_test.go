@@ -19,8 +19,8 @@ const (
 	stubbornBoth  = `/bin/sh -c 'trap "" TERM; sleep infinity & exec sleep infinity'`
 )
 
-// survivorUnits lists services, and whether systemd's stop leaves a process that should have ended.
-// SendSIGKILL=no has the same effect on systemd as a process that SIGKILL cannot end.
+// survivorUnits lists the test services. The stopFails field is true if a process that should have
+// ended survives systemd's stop. SendSIGKILL=no simulates a process that SIGKILL cannot end.
 var survivorUnits = []struct {
 	name, command, settings string
 	stopFails               bool
@@ -38,8 +38,8 @@ var survivorUnits = []struct {
 	{"none-slow", stubbornMain, "KillMode=none\nExecStop=/bin/sh -c '(sleep 2; kill -9 $MAINPID) &'", false},
 }
 
-// systemd reports a stop job as done even if it has given up on the service's processes. The cluster
-// must not take such a service for stopped, or it would start a second copy on another node.
+// systemd reports a stop job as done even if it failed to end the service's processes. The cluster
+// must not treat such a service as stopped, or it would start a second copy on another node.
 func TestSystemdUnitIsNotStoppedWhileItsProcessesSurvive(t *testing.T) {
 	c := newCluster(t, 1)
 	n := c.Node(1)
@@ -86,7 +86,8 @@ func TestSystemdUnitIsNotStoppedWhileItsProcessesSurvive(t *testing.T) {
 			}
 		}
 	}
-	// Once the processes are gone, a cleanup releases the resources.
+	// Once the processes are gone, a cleanup clears the failed stops and the resources count as
+	// stopped.
 	for _, u := range survivorUnits {
 		if u.stopFails {
 			c.run(n, "systemctl", "kill", "--signal=KILL", u.name)

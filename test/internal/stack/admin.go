@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// adminNode returns the node on which the administrator runs the command of a step. If a
-// daemon that the command needs is not running there, the administrator uses another node.
+// adminNode returns the node on which the administrator runs a step's command. If the required daemon
+// is not running on the node that the step names, adminNode picks another node. It returns nil if the
+// daemon runs nowhere.
 func (w *world) adminNode(l Line, needs daemon) *machine {
 	for _, m := range append([]*machine{w.pickNode(l.text("via", "dc"))}, w.nodes...) {
 		if m.procs[needs].running() && (needs != controllerDaemon || m.controller.core != nil) {
@@ -122,7 +123,7 @@ func (w *world) standby(l Line) {
 	m := w.pickNode(l.text("node", "dc"))
 	w.configureFor(l, func(on bool) (string, string) {
 		if !m.configured {
-			return "", "" // The tools refuse a node that was removed. Merging its entry would add it again.
+			return "", "" // The tools reject a removed node. Merging its entry would add the node back.
 		}
 		var x xmlText
 		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)
@@ -132,7 +133,7 @@ func (w *world) standby(l Line) {
 	})
 }
 
-// move makes a resource, or its promoted role, prefer a node.
+// move adds a location constraint so that a resource, or its promoted role, prefers a node.
 func (w *world) move(l Line) {
 	if r := w.pickResource(l); r != nil {
 		w.addLocation(l, r, "move", w.pick(l.text("to", "node1")), "INFINITY")
@@ -176,8 +177,8 @@ func (w *world) disable(l Line) {
 	})
 }
 
-// setParameter changes the parameter "size", which needs a restart. If the step has the
-// argument "reload", it changes a reloadable parameter instead.
+// setParameter changes the resource parameter "size", which forces a restart. If the step has the
+// argument "reload", setParameter changes the reloadable parameter "tune" instead.
 func (w *world) setParameter(l Line) {
 	name := "size"
 	if l.has("reload") {
@@ -232,8 +233,9 @@ func (w *world) joinNewNode(Line) {
 	m.powerOn()
 }
 
-// removeNode stops a node, removes it from the ring's configuration and has the cluster
-// forget it. A careful administrator does that only when nothing runs on the node any more.
+// removeNode stops a node, removes it from the ring's configuration and tells the cluster to forget
+// it. Like a careful administrator, removeNode restarts the node instead if resources may still run
+// there, or if the cluster has at most three nodes.
 func (w *world) removeNode(l Line) {
 	m := w.pickNode(l.text("node", "node1"))
 	w.recovery.stopRequested(m)
@@ -251,8 +253,8 @@ func (w *world) removeNode(l Line) {
 	})
 }
 
-// forgetNode has the cluster forget a node. If no controller runs or the command fails, the administrator
-// repeats it as soon as a healthy node has quorum.
+// forgetNode runs the command that removes a node from the cluster. If no controller is running or the
+// command fails, the command is retried as soon as a healthy node has quorum.
 func (w *world) forgetNode(l Line, m *machine) {
 	var repeat func(error)
 	repeat = func(err error) {

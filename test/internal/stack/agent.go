@@ -25,8 +25,8 @@ const agentMetadata = `<resource-agent name="Service"><version>1.1</version><par
 // killGrace is how long the executor waits for an agent that it has killed.
 const killGrace = 5 * time.Second
 
-// A service is what really runs on a machine for one resource instance. It exists from the
-// beginning of a start to the end of a successful stop.
+// A service is the actual state of one resource instance on a machine. The service exists from the
+// moment a start action begins until a stop action succeeds.
 type service struct {
 	name     string // the name of the instance
 	spec     *resource
@@ -38,7 +38,7 @@ type service struct {
 
 	stopping  bool // a stop has begun at least once
 	demoting  bool // a demotion has begun since the last promotion
-	forgotten bool // the administrator has erased the record of the service's parameters
+	forgotten bool // the start parameters may be unknown after a cleanup, probe or migration
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped
 }
@@ -50,7 +50,7 @@ func (s *service) healthy() bool { return s.active() && s.started && !s.sick && 
 type agentFault struct {
 	resource, action string
 	how              string        // "error", "timeout" or "unkillable"
-	lasts            time.Duration // how long an unkillable agent outlives its timeout
+	lasts            time.Duration // how long an unkillable agent keeps running after its timeout
 }
 
 // An agentRun is one run of a resource agent.
@@ -109,8 +109,8 @@ func (r *agentRun) begin() {
 	}
 }
 
-// hangInKernel models an agent that sleeps in the kernel: the executor abandons it, and the agent
-// does its work later.
+// hangInKernel models an agent in an uninterruptible sleep. The executor gives up on the agent after
+// the timeout, but the agent wakes up later and still performs its action.
 func (r *agentRun) hangInKernel(lasts time.Duration) {
 	r.unkillable = true
 	r.m.fencingStatus.inDoubt[r.op.Resource] = true
@@ -214,7 +214,8 @@ func (r *agentRun) applyEarlyEffects() {
 	w.trigger(moment{kind: actionName(op), node: r.m, peer: peer, resource: op.Resource})
 }
 
-// interrupt ends an agent halfway, so that its action may or may not have taken effect.
+// interrupt kills an agent in the middle of its action. A coin toss decides whether the action takes
+// effect.
 func (r *agentRun) interrupt() {
 	if r.over || r.unkillable {
 		return
@@ -235,7 +236,7 @@ func (r *agentRun) interrupt() {
 	}
 }
 
-// completeAction completes the action and returns the agent's exit code.
+// completeAction applies the final effects of the action and returns the agent's exit code.
 func (r *agentRun) completeAction() lrmd.ExitCode {
 	if r.spec == nil {
 		return r.completeDeviceAction()
@@ -325,8 +326,8 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 	return outcome.OK
 }
 
-// migrateService moves a service to the target of a live migration, as a hypervisor does. It needs
-// only the machine at the other end, not the cluster software there.
+// migrateService moves a service from the source to the target of a live migration. As with a real
+// hypervisor, the other machine must be up and reachable, but its cluster daemons need not be running.
 func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	peer := target
 	if target == r.m {
@@ -347,7 +348,7 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	return outcome.OK
 }
 
-// setScore sets the promotion score of a promotable instance if the CIB lacks it.
+// setScore sets the promotion score of a promotable instance, unless the CIB already has that score.
 func (r *agentRun) setScore(s *service) {
 	via := r.m.managingNode()
 	if r.spec.kind != "promotable" || via == nil || !via.procs[cibDaemon].running() {

@@ -26,8 +26,8 @@ const (
 
 var errUnavailable = ipc.ErrUnavailable
 
-// A writer sends the controller's changes to the CIB one at a time. It repeats a change
-// under the same ID for as long as the outcome is unknown.
+// A writer sends the controller's changes to the CIB one at a time. While the outcome of a change is
+// unknown, the writer resends the change with the same ID.
 type writer struct {
 	c       *controller
 	run     string
@@ -77,7 +77,8 @@ func (w *writer) next() {
 	}
 }
 
-// batch merges the operation records at the head of the queue into a write.
+// batch takes the writes of operation history from the head of the queue and merges them into the
+// given write. It returns the tokens of all merged writes.
 func (w *writer) batch(all *step.Write) []step.Token {
 	tokens := []step.Token{all.Token}
 	hasResult := map[string]bool{all.History: !all.Pending}
@@ -117,7 +118,7 @@ func (w *writer) send(tokens []step.Token, durable bool, attempt int, submit fun
 	}, again)
 }
 
-// A jobKey identifies a series of requests to an executor that must keep their order.
+// A jobKey identifies a queue of executor requests. Requests with the same key run in order.
 type jobKey struct {
 	on       step.Machine
 	resource string

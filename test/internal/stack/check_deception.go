@@ -8,9 +8,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A deception says how far a device's false report of success has come. The cluster has to believe such a
-// report if the target is unreachable or is lost soon afterward. It must not believe the report once it has
-// seen the target's controller exit, because that shows that the machine kept running.
+// A deception tracks a fence device's false report of success. The cluster has no choice but to
+// believe the report if the target is unreachable or is lost soon afterward. However, if the cluster
+// later sees the target's controller exit, the machine evidently kept running, and the cluster must
+// stop believing the report.
 type deception int
 
 const (
@@ -21,7 +22,8 @@ const (
 	lieAnnounced
 )
 
-// noteAnnouncedLies records the delivery of a controller's message if it announces a false success.
+// noteAnnouncedLies inspects a controller message that the ring delivers. If the message falsely
+// reports that a ring member was fenced, that member's state becomes lieAnnounced.
 func (r *ring) noteAnnouncedLies(body []byte) {
 	for _, b := range r.members {
 		st := &b.m.fencingStatus
@@ -36,7 +38,8 @@ func (r *ring) noteAnnouncedLies(body []byte) {
 	}
 }
 
-// exposeLie records that the other nodes have seen a controller exit after the report of its fencing.
+// exposeLie is called when the machine's controller exits cleanly. If the other nodes had been told
+// that the machine was fenced, the exit proves that report false.
 func (st *fencingStatus) exposeLie() {
 	if st.deception == lieAnnounced && !st.lost {
 		st.deception = undeceived

@@ -31,8 +31,7 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkInstanceLimit(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
-// checkLeak handles a service that is still running after its stop. It checks that the
-// service is not also active elsewhere.
+// checkLeak checks that a service that survived its stop action is not also active on another machine.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
 		if o != m && s.spec.maxInstances() == 1 && o.services[s.name].active() {
@@ -41,8 +40,8 @@ func (w *world) checkLeak(m *machine, s *service) {
 	}
 }
 
-// checkInstanceLimit checks that one more machine may run a resource instance in a role. The number
-// of machines other than m that run the instance in that role must be below the limit.
+// checkInstanceLimit checks that machine m may run a resource instance in the given role. The check
+// fails if the instance already has that role on the maximum number of other machines.
 func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {
@@ -80,12 +79,13 @@ func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role 
 	}
 }
 
-// isDeceived reports whether the cluster may believe a device's false report about a machine. Such a machine
-// keeps running resources, and keeps starting them on the remote nodes that it manages.
+// isDeceived reports whether the cluster may wrongly believe that a machine was fenced, because a
+// device reported a false success. In fact the machine still runs resources, and still starts
+// resources on its remote nodes.
 func isDeceived(m *machine) bool { return m != nil && m.fencingStatus.deception != undeceived }
 
-// isAssumedStopped reports whether the administrator has disabled fencing and the
-// cluster would otherwise be entitled to fence the machine.
+// isAssumedStopped reports whether the cluster may assume that a machine runs no resources. That is
+// the case if there is a reason to fence the machine, but fencing is disabled.
 func (w *world) isAssumedStopped(m *machine) bool {
 	return w.cfg.fencing == "none" && m.fencingStatus.cause != ""
 }
@@ -101,7 +101,7 @@ func sameRing(a, b *machine) bool {
 	return a == nil || b == nil || a.bus == nil || b.bus == nil || a.bus.ring == b.bus.ring
 }
 
-// inGroup reports whether the node's controller is a member of its group.
+// inGroup reports whether the node's controller has joined the controllers' process group.
 func (m *machine) inGroup() bool {
 	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
 }

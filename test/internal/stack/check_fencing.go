@@ -14,14 +14,14 @@ import (
 // This file tracks the real state of each machine, and checks that no machine is fenced
 // without a cause (part of guarantee G3).
 
-// causeExpiry is how long a machine must stay a healthy member after a fault. From then
-// on, the fault no longer justifies fencing.
+// causeExpiry is how long a past fault can justify fencing. The time counts from when the machine
+// became a healthy member again.
 const causeExpiry = 15 * time.Second
 
 // maxJoinTime is how long a node may need to join and write its history after rings have merged.
 const maxJoinTime = time.Second
 
-// orderlyShutdown is the reason why a machine that has left cleanly is known to be down.
+// orderlyShutdown is the value of fencingStatus.downBy for a machine that left the cluster cleanly.
 const orderlyShutdown = "it was shut down in an orderly way"
 
 // A fencingStatus holds the facts that decide whether the cluster may fence a machine.
@@ -30,7 +30,7 @@ type fencingStatus struct {
 	lost          bool          // the fault has separated the machine from other machines
 	healthySince  time.Duration // since when the machine has been healthy, or 0 if it is not
 	lastingCause  string        // a cause for fencing that lasts until the machine is reset, such as a failed stop
-	requests      int           // the administrator's unanswered requests to fence the machine
+	requests      int           // the number of unanswered administrator requests to fence the machine
 	recoveredAt   time.Duration // when the machine last became healthy
 	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
 	deception     deception     // whether the cluster may believe the latest false report
@@ -41,36 +41,39 @@ type fencingStatus struct {
 	// needsTicket is set if a resource with loss-policy=fence has run or failed on the
 	// machine since it booted.
 	needsTicket bool
-	resets      int // how often a device has really fenced the machine
-	// lacksWatchdog is set when the machine starts a release without a watchdog. It is cleared when
-	// the machine is a healthy member with the current release. Until then, the partition
-	// with quorum cannot know that the machine has been upgraded.
+	resets      int // how often a device has reported fencing the machine, truthfully or not
+	// lacksWatchdog is set when the machine starts an old release that has no watchdog support. After
+	// an upgrade, the flag stays set until the machine is a healthy member, because the partition with
+	// quorum cannot learn of the upgrade any earlier.
 	lacksWatchdog bool
-	// armedWithQuorum is set once the machine has fed its watchdog in a working ring with quorum.
-	// Before that, the cluster cannot have a record of the watchdog.
+	// armedWithQuorum is set once the machine has fed its watchdog while in a working ring with
+	// quorum. Until then, the cluster cannot have recorded that the machine has a watchdog.
 	armedWithQuorum bool
 	armed           bool // the watchdog is running
-	// leftUnarmed is set when the executor was not there to arm the watchdog, or when the controller has
-	// disarmed it and left services behind. It is cleared when the machine feeds its watchdog as a healthy
-	// member, because only then can a quorum learn of it.
+	// leftUnarmed is set in two cases: the watchdog could not be armed because the executor was down,
+	// or the controller disarmed the watchdog and exited while services may still be running. The flag
+	// is cleared when the machine feeds its watchdog as a healthy member. Only then can the partition
+	// with quorum learn that the watchdog is armed again.
 	leftUnarmed bool
 
-	requested requestedFencing // the latest agent that ran for the administrator in this boot
+	requested requestedFencing // the latest manually requested fence agent run since the machine booted
 
-	// incoming holds the latest migrate_to agent of each resource that has begun to migrate to the machine. The entry
-	// stays until an agent on the machine has found out whether the resource arrived, or has stopped it.
+	// incoming maps each resource that is migrating to this machine to its latest migrate_to run. The
+	// entry is removed when a probe, stop or migrate_from succeeds on this machine after that run has
+	// ended.
 	incoming map[string]*agentRun
-	// inDoubt holds the resources whose agent has failed or was interrupted in this boot, and that have not been
-	// stopped or probed since. Chance decides whether such an agent leaves a service behind. The source of a
-	// migration is also in doubt until migrate_from succeeds, because an agent may do all of its work there.
+	// inDoubt is the set of resources that may or may not be running on the machine. A resource is
+	// added when its agent fails, hangs or is interrupted, and is removed by a successful stop or
+	// probe, or by a reboot. A migrating resource also stays in doubt on the source until migrate_from
+	// succeeds, because some agents move the service only in migrate_from.
 	inDoubt map[string]bool
 
 	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
 
-	// The following three fields record which controllers know that the machine is safely down,
-	// why it is down, and since when they know that.
+	// The next three fields describe a machine that is known to be safely down: which controllers know
+	// it, the reason, and when they learned it.
 	knownDownBy []*controller
 	downBy      string
 	downSince   time.Duration
@@ -80,12 +83,14 @@ type fencingStatus struct {
 	lostServices map[string]*service
 }
 
-// A requestedFencing describes a fence agent that started while the administrator was waiting for a fencing.
+// A requestedFencing describes a fence agent run that began while an administrator's fencing request
+// was pending.
 type requestedFencing struct {
 	op     string // the ID of the fencing operation
 	runner *machine
-	// outlivesAnswer is set if the administrator got a failure from a node outside the runner's ring. The
-	// runner's partition does not know of that answer, so the request still holds there.
+	// outlivesAnswer is set if a node told the administrator that the fencing failed, but the agent
+	// was run by a node in another partition. That partition never hears of the failure, so it may
+	// still act on the request.
 	outlivesAnswer bool
 }
 
@@ -166,7 +171,8 @@ func (w *world) rememberServices(m *machine) {
 	}
 }
 
-// controllersOf returns the controllers in the group of a node's ring.
+// controllersOf returns the controllers that have joined their process group in the ring of the
+// messaging daemon b.
 func controllersOf(b *bus) []*controller {
 	var list []*controller
 	if b == nil || b.ring == nil {
@@ -188,8 +194,9 @@ func (w *world) onCleanLeave(b *bus) {
 	m.fencingStatus.lostServices = nil
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
-	// The other nodes know this node's resource state only if its CIB daemon was running
-	// to report the last stops, and the node did not leave in the middle of its join.
+	// The other nodes know the state of this node's resources only under two conditions. The node's
+	// CIB daemon must have been running, so that it could report the last stops. The node must also
+	// have finished joining before it left.
 	st := &m.fencingStatus
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
 	st.leftUnarmed = st.leftUnarmed || !st.armed && m.mayHaveServices()
@@ -198,12 +205,14 @@ func (w *world) onCleanLeave(b *bus) {
 	}
 }
 
-// mayHaveServices reports whether a machine runs a service, or whether its agents have left that open.
+// mayHaveServices reports whether a machine runs a service, or might run one because an agent's
+// outcome is unknown.
 func (m *machine) mayHaveServices() bool {
 	return len(m.services) > 0 || len(m.fencingStatus.inDoubt) > 0
 }
 
-// onMigrationBegun records that a resource may arrive on a cluster node.
+// onMigrationBegun records on the target of a migration that the resource may arrive there. Remote
+// nodes are not tracked.
 func (w *world) onMigrationBegun(r *agentRun) {
 	target := w.machine(r.op.Params["CRM_meta_migrate_target"])
 	if target == nil || target.remote != nil {
@@ -215,7 +224,8 @@ func (w *world) onMigrationBegun(r *agentRun) {
 	target.fencingStatus.incoming[r.op.Resource] = r
 }
 
-// settleMigration records a successful operation that may end the doubt about an incoming resource.
+// settleMigration removes a resource from the incoming map if a successful operation has established
+// its state on this machine. The migrate_to agent must have ended first.
 func (st *fencingStatus) settleMigration(op lrmd.Op) {
 	run := st.incoming[op.Resource]
 	if run != nil && (run.over || !run.m.on || run.m.bootedAt > run.began) &&
@@ -224,7 +234,8 @@ func (st *fencingStatus) settleMigration(op lrmd.Op) {
 	}
 }
 
-// updateDoubts records what a successful operation shows about the machines that may run its resource.
+// updateDoubts updates the inDoubt sets after an operation has succeeded. A stop, probe or
+// migrate_from clears the doubt about the resource, and a migrate_to creates doubt on the source.
 func (w *world) updateDoubts(m *machine, op lrmd.Op) {
 	switch actionName(op) {
 	case "stop", "probe":
@@ -264,8 +275,9 @@ func (w *world) onFenced(by *controller, target *machine, conclusive bool) {
 	}
 }
 
-// recordKnownDown records that a ring's controllers have been told that a machine is down. The
-// record takes effect only if the ring lasts long enough to deliver the message.
+// recordKnownDown records that the controllers in a ring know that a machine is down. The record is
+// made one second later, and only if the ring is still intact, because the news needs time to reach
+// them.
 func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims, since := m.fencingStatus.claims, w.now
@@ -335,7 +347,7 @@ func (w *world) updateFencingStatus() {
 			st.lostServices = nil
 		}
 		if m.remote == nil && m.inGroup() {
-			st.knownDownBy = nil // A node that withdrew returns without entering the ring again.
+			st.knownDownBy = nil // A controller can rejoin its group without its node ever leaving the ring.
 		}
 		if m.isHealthy() && !m.oldRelease {
 			st.lacksWatchdog = false
@@ -387,7 +399,8 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
 		return !slices.Contains(st.knownDownBy, c) || c.knowledge.unsureUntil[target] > st.downSince
 	})
-	// A clean exit says nothing about a resource that another node has sent, even if it never arrived.
+	// A clean shutdown does not prove that the node is safe if a resource was migrating to it. This
+	// holds even if the resource never arrived, because the cluster cannot know that.
 	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0)
 	noun := "a node"
 	if target.remote != nil {
@@ -416,8 +429,8 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 	st.requests++
 	boots, resets := target.boots, st.resets
 	return func(err error) {
-		// A failed fencing request may still have effects, such as a watchdog that is no
-		// longer fed.
+		// Even a failed request justifies a later reset, because it may have had side effects. For
+		// example, the target may have stopped feeding its watchdog.
 		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
 		if r := &st.requested; err != nil && r.runner != nil && !sameRing(via, r.runner) {

@@ -11,13 +11,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A knowledge tracks whether a controller can still be sure that a machine is down. While the controller
-// lacks quorum, the machine can boot, join a quorum elsewhere and start resources. From then on, only the CIB
-// can rule that out, so the controller is no longer sure once it gets a CIB that does not show the machine as down.
+// A knowledge value tracks whether a controller can still be sure that a machine is down. While the
+// controller lacks quorum, the machine could boot, join another partition and start resources
+// unnoticed. After such a period, the controller has to rely on the CIB. If it then receives a CIB
+// that does not show the machine as down, it can no longer be sure.
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
-	// unsureUntil holds, for each machine, the time up to which the controller's observations are no longer proof.
+	// unsureUntil holds a cutoff time for each machine. If the controller saw the machine go down
+	// before that time, it can no longer be sure that the machine is still down.
 	unsureUntil map[*machine]time.Duration
 }
 

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// waitsForCurrentCIB reports whether the DC's CIB may be outdated, and the status of each healthy node says so.
-// Only a cluster that needs a majority may wait, and only while its ring lacks a majority of CIB daemons.
+// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB may be
+// outdated. Three conditions must hold: the cluster needs a majority for quorum, the ring lacks a
+// majority of CIB daemons, and every healthy node shows the wait in its status.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring
 	configured, replicas := 0, 0

@@ -19,9 +19,9 @@ import (
 // This file checks that the cluster recovers resources in time (guarantee G4). It also
 // decides when the cluster has no cause to stop a healthy service.
 
-// recoveryTime is how long a recovery may take if no new fault occurs. The time during
-// which agents and fence devices are running does not count. The ring's timeouts and the
-// attempts to reach remote nodes extend the limit.
+// recoveryTime is how long a recovery may take if no new fault occurs. Time spent in resource agents
+// and fence devices is excluded. The checker allows extra time for the ring's timeouts and for
+// attempts to reach remote nodes.
 const recoveryTime = 3 * time.Minute
 
 // A recovery holds the state of the checker for guarantee G4, which requires that resources are
@@ -60,7 +60,8 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 
 func (rc *recovery) stopRequested(m *machine) { rc.stopping = append(rc.stopping, m) }
 
-// noteNewWork records that something has happened which gives the cluster new work.
+// noteNewWork records an event that the cluster may have to react to. It restarts the recovery
+// deadline and allows healthy services to be stopped again.
 func (w *world) noteNewWork() {
 	w.noCauseToStop, w.recovery.settled = false, false
 	w.recovery.waited = 0
@@ -85,20 +86,22 @@ func (w *world) beforeStep(l Line) {
 	w.faultsUntil = max(w.faultsUntil, w.now)
 }
 
-// hasAgentSince reports whether an agent has been running since a given time. A cluster with a hung monitor
-// looks quiet, although the stops that a step has caused may be waiting for that monitor.
+// hasAgentSince reports whether any agent that is still running began at or before the given time.
+// Such an agent may be a hung monitor. The cluster then looks idle, but stops from an earlier step may
+// be queued behind the monitor.
 func (w *world) hasAgentSince(at time.Duration) bool {
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
 		return slices.ContainsFunc(m.agents, func(r *agentRun) bool { return r.began <= at })
 	})
 }
 
-// probationTime is how long a controller must stay up after a crash loop before its node gets resources
-// again, with a margin for the join.
+// probationTime is how long a controller must stay up after a crash loop before its node may run
+// resources again. The value includes a margin for joining the cluster.
 const probationTime = 11 * time.Second
 
-// mayReturnFromCrashLoop reports whether the cluster may not have readmitted a node whose controller kept
-// dying. The node's return is a cause to move resources, although the cluster looks quiet until then.
+// mayReturnFromCrashLoop reports whether a node may still be waiting for readmission after its
+// controller crashed repeatedly. The cluster looks idle during that wait, but may legitimately move
+// resources once it readmits the node.
 func (w *world) mayReturnFromCrashLoop(m *machine) bool {
 	loop := m.looping[controllerDaemon]
 	return w.cfg.fencing == "none" && loop.until > 0 && w.now < loop.until+loop.lives+loop.down+probationTime
@@ -179,13 +182,13 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 	return false
 }
 
-// hasLostTicket reports whether a machine must be fenced because it runs a resource whose ticket has
-// loss-policy=fence and is not granted.
+// hasLostTicket reports whether a machine must be fenced because of a ticket. That is the case if the
+// machine runs a resource with loss-policy=fence and the ticket is not granted.
 func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 	if w.cfg.fencing == "none" || !m.fencingStatus.needsTicket || document.Get(ticketOf(root), "granted") == "true" {
 		return false
 	}
-	for _, s := range m.services { // any order: one match is enough
+	for _, s := range m.services { // map order does not affect the result
 		if s.spec.line.text("ticket", "") == "fence" {
 			return true
 		}
@@ -193,9 +196,10 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 	return false
 }
 
-// showsMissingWatchdogRecord reports whether the cluster cannot know that a node arms its watchdog, and
-// the status says so. Either the node has never armed it with quorum, or the record was lost with a replaced
-// disk. Such a node must not count as fenced, because it may run services without a watchdog.
+// showsMissingWatchdogRecord reports whether the cluster legitimately lacks a record of a node's
+// watchdog, and gives that as the reason why fencing failed. The record may be missing if the node
+// never armed its watchdog with quorum, or if a disk was replaced. Such a node must not count as
+// fenced, because it may be running services without a watchdog.
 func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	hasRecord := func(o *machine) bool {
 		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
@@ -213,20 +217,23 @@ func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	return showsFencingFailure(able[0], m, "no record that "+m.name+" arms a watchdog")
 }
 
-// showsUnarmedWatchdog reports whether a node was without a watchdog when a quorum last heard from its
-// controller, and the status says so. The cluster cannot rely on a watchdog to reset such a node.
+// showsUnarmedWatchdog reports whether a node's watchdog was last known to be unarmed, and the cluster
+// gives that as the reason why fencing failed. The cluster cannot rely on a watchdog to reset such a
+// node.
 func showsUnarmedWatchdog(m *machine, able []*machine) bool {
 	return m.fencingStatus.leftUnarmed && showsFencingFailure(able[0], m, m.name+" has no watchdog that is armed")
 }
 
-// showsFencingFailure reports whether a node's status gives a reason for the last fencing result of a target.
+// showsFencingFailure reports whether the latest completed fencing of the target has the given text in
+// its failure reason. It reads the fencing history of the node "on".
 func showsFencingFailure(on, target *machine, reason string) bool {
 	history := on.controller.core.FenceHistory(target.name)
 	last := slices.IndexFunc(history, func(e crmd.FenceEvent) bool { return e.State != fencing.StatePending })
 	return last >= 0 && strings.Contains(history[last].Reason, reason)
 }
 
-// indexSettings indexes the settings that the administrator's steps change.
+// indexSettings builds the settings map, which finds configuration elements by ID. It does nothing if
+// the configuration is unchanged.
 func (rc *recovery) indexSettings(root *etree.Element) {
 	conf := document.Child(root, "configuration")
 	if conf == rc.of {
@@ -242,12 +249,12 @@ func (rc *recovery) indexSettings(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
-// missingRecovery returns the first recovery action that the cluster should have taken but
-// has not.
+// missingRecovery describes the first recovery that is still outstanding, and names the affected
+// resource or node. It returns empty strings if nothing is outstanding.
 func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
 	if slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {
-		return "", "" // a blocked resource can hold up all resources that are ordered with it
+		return "", "" // a blocked resource can also block any resource that is ordered before or after it
 	}
 	for _, r := range w.cfg.resources {
 		if kind := w.missingRecoveryOf(r, root, able); kind != "" {
@@ -262,8 +269,7 @@ func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, wha
 	return "", ""
 }
 
-// isLeftFailed reports whether the resource has failed and is configured not to be recovered
-// from that failure.
+// isLeftFailed reports whether the resource has failed and its on-fail setting prevents recovery.
 func (w *world) isLeftFailed(r *resource) bool {
 	if !slices.Contains([]string{"block", "stop", "ignore"}, r.line.text("on-fail", "")) {
 		return false
@@ -320,8 +326,8 @@ func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// isEligible reports whether the resource may run on a node. A failure never expires here,
-// because the checker does not track cleanups or failure timeouts.
+// isEligible reports whether the resource may run on a node. Past failures count forever, because the
+// checker does not track cleanups or failure timeouts.
 func (w *world) isEligible(m *machine, r *resource) bool {
 	rc := &w.recovery
 	if m.stopping || rc.setting(m.name+"-standby") == "true" {

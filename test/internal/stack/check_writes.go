@@ -22,7 +22,7 @@ type writeLog struct {
 	ticket  int  // the serial number of the last change of the ticket
 	revoked bool // the administrator has tried to revoke the ticket
 	wiped   bool // a disk was replaced
-	rival   bool // an empty document was configured, so two configurations compete
+	rival   bool // the administrator wrote to an empty CIB, creating a competing configuration
 }
 
 type note struct {
@@ -51,14 +51,15 @@ func ticketSerial(root *etree.Element) int {
 	return serial
 }
 
-// hasQuorum reports whether a majority of the configured nodes have replicas in m's group.
+// hasQuorum reports whether the CIB daemons in m's ring make up a majority of the configured nodes.
 func (w *world) hasQuorum(m *machine) bool {
 	return m.bus.isWorking() && w.isMajority(len(m.bus.ring.membersOf(cibGroup)))
 }
 
 func (w *world) onWriteAcknowledged(m *machine, id string) {
 	if w.hasQuorum(m) {
-		// Configuring an empty document creates a second configuration that competes with the real one.
+		// A write to an empty CIB may be lost, because it creates a configuration that competes with
+		// the real one.
 		w.ledger.notes = append(w.ledger.notes, &note{id: id, mayBeLost: !isConfigured(m.cib.core.Root())})
 	}
 	if !isConfigured(m.cib.core.Root()) {

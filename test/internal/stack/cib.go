@@ -38,8 +38,8 @@ type cibSnapshot struct {
 	at    time.Duration
 }
 
-// A cibServer is a simulated CIB daemon. It runs the real replica code inside a model of
-// package cib/engine.
+// A cibServer is a simulated CIB daemon. It runs the real replica code, but replaces the I/O code of
+// package cib/engine with a model.
 type cibServer struct {
 	*process
 	core    *replica.Core
@@ -209,8 +209,8 @@ func (s *cibServer) close() {
 	s.exit()
 }
 
-// write submits a request. The callback done runs inside the daemon and must not call the
-// daemon again.
+// write submits a request to the CIB daemon. The "done" callback runs inside the daemon and must not
+// call the daemon again.
 func (s *cibServer) write(req cib.Request, done func(cib.Result, error)) {
 	if s.m.disk.fullUntil > s.w.now && req.Section != "status" && !req.HeldOnly {
 		done(cib.Result{}, &cib.Error{Code: cib.CodeError, Op: req.Op, What: cib.OutcomeLater, Msg: "the disk is full"})

@@ -19,7 +19,7 @@ type clock struct {
 type event struct {
 	at     time.Duration
 	serial uint64
-	owner  *process // nil for an event of the outside world
+	owner  *process // nil if the event does not belong to a simulated process
 	run    func()
 }
 

@@ -18,8 +18,8 @@ type config struct {
 	fenceTime   time.Duration // how long the fence device takes
 	bootTime    time.Duration // the time from a reset to the next boot
 	startSpread time.Duration // the daemons of a node start within this time
-	computeTime time.Duration // the longest that the scheduler takes
-	latency     time.Duration // the longest that a message takes
+	computeTime time.Duration // the maximum duration of a scheduler run
+	latency     time.Duration // the maximum delay of a message
 	resources   []*resource
 	remotes     []Line
 }
@@ -31,11 +31,11 @@ type resource struct {
 	kind   string // "primitive", "vm", "clone", "unique" or "promotable"
 	group  string
 	guest  string    // the guest node that runs inside the resource
-	first  *resource // the resource that must be started or promoted first
-	beside bool      // the resource must run on the same node as the one in the first field
+	first  *resource // the resource that must be started or promoted before this one
+	beside bool      // the resource is colocated with the resource that it is ordered after
 
-	// endedWithoutStop is set when an instance ended without being stopped. The cluster
-	// cannot notice that at once, so dependent resources may keep running for a while.
+	// endedWithoutStop is set when an instance has crashed or lost power. The cluster cannot notice
+	// that at once, so dependent resources may keep running for a while.
 	endedWithoutStop bool
 }
 
@@ -113,8 +113,7 @@ func (r *resource) maxInstances() int {
 	return 1
 }
 
-// duration returns the extra time that an action of the resource takes, beyond the usual
-// time.
+// duration returns the delay that the scenario adds to an action of the resource.
 func (r *resource) duration(action string) time.Duration { return r.line.duration(action, 0) }
 
 // An xmlText builds an XML string.
@@ -139,7 +138,8 @@ func (c *config) document() string {
 		name := fmt.Sprint("node", i)
 		x.add(`<node id="%d" uname="%s">`, i, name)
 		if c.fencing == "watchdog" && name == c.line.text("unplugged", "") {
-			// The CIB lists only nodes that have joined before, so this node has left a record of its watchdog.
+			// This node is powered off at the start. It is listed in the CIB, so it must have joined
+			// in the past and recorded its watchdog then.
 			x.add(`<instance_attributes id="%s-attributes">`, name)
 			x.pair(name, "self-fence-watchdog", "10s")
 			x.add(`</instance_attributes>`)

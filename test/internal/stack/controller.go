@@ -28,8 +28,8 @@ const (
 	flushTimeout = 5 * time.Second // how long a leaving controller waits for its queued writes
 )
 
-// A controller runs the real state machine of crmd/core inside a model of package
-// crmd/engine.
+// A controller is a simulated controller daemon. It runs the real state machine of crmd/core, but
+// replaces the I/O code of package crmd/engine with a model.
 type controller struct {
 	*process
 	core     *core.Core // nil until the messaging daemon has answered
@@ -100,8 +100,8 @@ func (c *controller) watchQuorum() {
 	})
 }
 
-// watchCIB follows the changes of the CIB. The controller shares the replica's XML trees,
-// which are never modified.
+// watchCIB subscribes the controller to CIB changes. The replica's XML trees are never modified, so
+// the controller can use them without copying.
 func (c *controller) watchCIB() {
 	c.connect(cibDaemon, 0, func() {
 		s := c.m.cib
@@ -134,13 +134,15 @@ func (c *controller) watchExecutor() {
 	})
 }
 
-// deliverSnapshot delivers an executor's snapshot. As in the engine, later answers do not overtake it.
+// deliverSnapshot passes an executor's snapshot to the controller. As in the real daemon, the snapshot
+// arrives before any reply that is sent later.
 func (c *controller) deliverSnapshot(ev step.LRMSnapshot) {
 	c.deliver(resultStream, ev)
 	c.last[answerStream] = max(c.last[answerStream], c.last[resultStream])
 }
 
-// ping tells the controller when a local daemon stops or resumes answering.
+// ping polls a local daemon periodically, and tells the controller when the daemon stops or resumes
+// answering.
 func (c *controller) ping(name step.Daemon, lost bool) {
 	d := daemon(slices.Index(daemonNames, string(name)))
 	judge := func() {
@@ -200,7 +202,7 @@ func (c *controller) step(ev step.Event) {
 	}
 }
 
-// callAPI makes a call of the controller's API.
+// callAPI sends a client request to the controller, and passes the reply to the "done" callback.
 func (c *controller) callAPI(call func(step.Token) step.Event, done func(error)) {
 	c.calls++
 	c.replies[c.calls] = done
@@ -350,8 +352,8 @@ func (c *controller) feed(a step.Feed) {
 	}
 }
 
-// leave waits for the queued writes, has the executor forget its history, leaves the group
-// and ends the process.
+// leave shuts the controller down. It waits for queued CIB writes, clears the executor's history,
+// leaves the process group and exits.
 func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	if c.writer.busy && c.w.now < deadline {
 		c.after(5*time.Millisecond, func() { c.leave(a, deadline) })
@@ -372,8 +374,8 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	})
 }
 
-// end ends the process. The service manager restarts a controller that failed, unless the
-// node was fenced.
+// end terminates the controller process. If the controller failed, the service manager restarts it,
+// unless the failure was that the node has been fenced.
 func (c *controller) end(err error) {
 	c.w.logf(c.m, "crmd exits: %v", err)
 	c.exit()

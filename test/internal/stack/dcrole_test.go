@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// playDCScenario runs a scenario, fails the test if a checker objects, and returns the trace
-// from the first step on.
+// playDCScenario runs a scenario and fails the test if a guarantee is violated. It returns the part of
+// the trace that begins with the first step.
 func playDCScenario(t *testing.T, text string) string {
 	t.Helper()
 	s, err := Parse(text)
@@ -41,9 +41,9 @@ func firstTraceTime(t *testing.T, trace, text string) float64 {
 	return 0
 }
 
-// While node3 shuts down, its resource db has to wait for the stop of app on node1. The DC
-// changes meanwhile.
-func TestShutdownKeepsTheOrderWhenTheDCChanges(t *testing.T) {
+// Node3 shuts down, and the DC changes during the shutdown. The resource "db" on node3 must still not
+// stop until the dependent resource "app" has stopped on node1.
+func TestShutdownRespectsOrderingWhenDCChanges(t *testing.T) {
 	for _, c := range []struct{ name, faults string }{
 		{"control with an earlier change", "kill node=dc daemon=crmd after=4s"},
 		{"change after five seconds", "kill node=dc daemon=crmd after=4999ms"},
@@ -65,9 +65,10 @@ shutdown node=node3
 	}
 }
 
-// The DC role passes to node3 while that node stops its resources on its own. A failure on
-// another node must be recovered at its next monitor, which is at most 10 s away.
-func TestDCThatStopsOnItsOwnRecoversOtherNodes(t *testing.T) {
+// Node3 began to shut down without a DC, so it stops its resources by itself. It then becomes the DC.
+// It must still recover a resource that fails on another node, as soon as the next monitor (at most 10
+// s later) detects the failure.
+func TestDCRecoversFailedResourcesDuringItsOwnShutdown(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a shutdown that a DC leads", "1s"},
 		{"shutdown without a DC", "1700ms"},
@@ -89,11 +90,11 @@ crash-service resource=web after=5s`)
 	}
 }
 
-// The resource db is promoted on node2, which is slow to rejoin. The DC must not order a second
-// promotion on node3, because a node with an earlier release would obey without checking the safety
-// certificate. The simulated node3 does check certificates, so the test inspects the DC's order
-// instead of its effect.
-func TestDCOrdersNoSecondPromotionOnAnOlderNode(t *testing.T) {
+// The resource "db" is promoted on node2, which is slow to rejoin. The DC must not request a second
+// promotion on node3, because node3 has an older release that does not check safety certificates. In
+// the simulation, node3 does check them and would refuse. The test therefore looks for the DC's
+// request rather than for the promotion.
+func TestDCDoesNotRequestSecondPromotionOnOlderNode(t *testing.T) {
 	for _, c := range []struct{ name, pause string }{
 		{"control with a join in time", "4s"},
 		{"late join", "10s"},

@@ -15,14 +15,16 @@ import (
 type device struct {
 	fault string // "fails", "hangs" or "lies"
 	until time.Duration
-	// seenBoots holds the latest boot of each node that another node has met in the controllers' group.
+	// seenBoots records, for each pair of nodes, the boot count of one node when the other last saw it
+	// in the controllers' group.
 	seenBoots map[sighting]int
 }
 
-// A sighting is an ordered pair of nodes whose controllers have been in the same group.
+// A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
 type sighting struct{ by, of *machine }
 
-// noteControllers records that the members of the controllers' group have met each other's current boots.
+// noteControllers records that each member of the controllers' group has seen the current boot of
+// every member.
 func (d *device) noteControllers(members []*member) {
 	if d.seenBoots == nil {
 		d.seenBoots = map[sighting]int{}
@@ -90,18 +92,18 @@ func (c *controller) runFence(a step.RunFence) {
 	})
 }
 
-// An agentStart describes the moment at which a fence agent began.
+// An agentStart records the situation at the start of a fence agent.
 type agentStart struct {
 	by, target *machine
 	at         time.Duration
 	controller *controller // the target's controller at that moment
-	seenBoot   int         // the latest boot of the target that the fencing node had met by then
+	seenBoot   int         // the target's boot count as last seen by the fencing node
 }
 
-// isFencingInconclusive reports whether a fence agent's success leaves the cluster unsure that
-// the target is down. That is possible only if the target has rejoined since the agent began.
-// A new boot counts as soon as its controller is in the group, even if other daemons are still
-// starting. There are two cases.
+// isFencingInconclusive reports whether the cluster may doubt that the target is down, even though the
+// fence agent succeeded. Doubt is possible only if the target has rejoined since the agent started. A
+// rebooted target counts as rejoined once its controller is in the group, even if other daemons are
+// still starting. There are two cases of doubt.
 //
 // In the first case, nodes other than the target have also joined or left. The current DC may then
 // never have seen the fencing operation, or may have abandoned it.

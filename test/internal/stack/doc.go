@@ -13,19 +13,20 @@
 //
 // # What is modeled
 //
-// The ring is modeled by its guarantees: one order of messages and virtual synchrony. Each
+// The ring is modeled only by its guarantees: a total order of messages and virtual synchrony. Each
 // side of a partition notices the split at a different time, and daemons join their groups
-// independently. The daemons' I/O code, the service manager, clocks, disks, resource agents,
-// the link to remote nodes, watchdogs and the fence device are models too.
+// independently. The simulation also uses models for the daemons' I/O code, the service manager,
+// clocks, disks, resource agents, the link to remote nodes, watchdogs and the fence device.
 //
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric
-// fencing, fencing levels, bundles, utilization, access control or torn writes. An older
-// release is imitated only by its protocol version and its lack of a watchdog and a boot ID.
+// The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric fencing,
+// fencing levels, bundles, utilization, access control or torn writes. A node that imitates an older
+// release runs the current code. It only announces an older protocol version, and has neither a
+// watchdog nor a boot ID.
 //
 // # Scenarios
 //
-// [Generate] draws a [Scenario] from a seed, [Run] runs it, and [Shrink] reduces one that
-// fails. A scenario is text:
+// [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
+// scenario that fails. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
@@ -63,35 +64,37 @@
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //
-// By default, a step waits until the cluster is at rest. With "healed", it also waits for the end
-// of all earlier faults. With "after", it waits for a fixed time instead. With "on", it first waits
-// for an event, called a moment. A moment is the beginning of an agent's action (start, stop,
-// promote, demote, migrate_to, migrate_from, probe), or one of the events "queued", "fence", "join"
-// and "merge".
+// By default, a step waits until the cluster is idle. With the argument "healed", the step also waits
+// for the end of all earlier faults. With "after", it waits for a fixed time instead. With "on", it
+// first waits for an event, which this package calls a moment. A moment is the beginning of an agent's
+// action (start, stop, promote, demote, migrate_to, migrate_from, probe), or one of the events
+// "queued", "fence", "join" and "merge".
 //
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
 // node other than the host), "it" (the machine where the moment happened) or "peer" (the other end
 // of a migration or fencing).
 //
 // Half of the generated scenarios concentrate on one part of the stack, such as fencing or the
-// executor. A third aim nearly all steps at one machine, and some end with a plain fault after
-// everything has healed, which exposes wrong state that earlier steps left behind.
+// executor. In about a third of the scenarios, nearly all steps target the same machine. Some
+// scenarios end with one simple fault after everything has healed. That fault exposes any incorrect
+// state that earlier steps left behind.
 //
 // # Checkers
 //
-// The checkers judge by the state of the simulated machines, not by what the cluster believes.
+// The checkers examine the actual state of the simulated machines, not the cluster's view of them.
 //
 //   - G1: when an agent begins an action, the resource is not active or promoted on too many
-//     machines, and no mandatory order is broken. A stop with the wrong parameters stops nothing.
+//     machines, and no mandatory ordering constraint is violated. A stop with the wrong parameters
+//     leaves the service running.
 //   - G2: a resource does not start until any lost machine that ran it has been fenced. No
 //     fencing succeeds unless something reset the machine.
-//   - G3: when a fence agent starts or a machine resets itself, a cause still holds. No healthy
-//     resource stops after steps that ought to be harmless, such as a refresh.
+//   - G3: when a fence agent starts or a machine resets itself, there is still a reason for it. No
+//     healthy resource stops after steps that ought to be harmless, such as a refresh.
 //   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
-//     devices and the ring's timeouts take. Faults continue meanwhile, and no administrator
-//     steps in. A DC may wait longer while the status shows that its CIB may be outdated and its ring
-//     lacks a majority of CIB daemons.
-//   - G5: no replica gives up a write that a majority of replicas acknowledged.
+//     devices and the ring's timeouts take. This must happen while the faults last, and without help
+//     from an administrator. A DC may wait longer if two conditions hold: its ring lacks a majority
+//     of CIB daemons, and the status warns that its CIB may be outdated.
+//   - G5: no replica loses a write that a majority of replicas acknowledged.
 //
 // # Running
 //
@@ -100,6 +103,6 @@
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
-// A run of seeds groups its failures by signature and prints a shrunk scenario for each
-// group. Save that text in testdata to keep it as a regression test.
+// When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for
+// each group. Save that text in testdata to keep it as a regression test.
 package stack

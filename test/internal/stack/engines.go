@@ -17,7 +17,7 @@ import (
 	transitionmachine "github.com/quorate/quorate/transition/machine"
 )
 
-// compute asks the node's scheduler daemon, which runs the real scheduler.
+// compute requests a transition from the node's scheduler daemon, which runs the real scheduler.
 func (c *controller) compute(a step.Compute) {
 	answered := false
 	finish := func(ev step.Computed) {

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// Without fencing, the checkers let the cluster assume that a failed node runs nothing, and they demand no
-// recovery while such a node is in the ring. These tests therefore examine the traces.
+// The tests in this file examine the traces, because the checkers are too lenient when fencing is
+// disabled. The checkers then let the cluster assume that a failed node runs nothing. They also
+// require no recovery while the failed node is still in the ring.
 
 const crashLoopAfterJoins = "crash-loop node=node1 daemon=crmd lives=20ms down=0s for=3m\n"
 
@@ -55,7 +56,7 @@ func TestCrashLoopWithoutFencingRecoversResourcesInOrder(t *testing.T) {
 	}
 }
 
-func TestEvacuationEndsWhenTheControllerStaysUp(t *testing.T) {
+func TestResourceMovesBackAfterCrashLoopEnds(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=2 fencing=none
 resource name=web prefer=node1
 crash-loop node=node1 daemon=crmd lives=20ms down=0s for=5s`}.play(t, 0)

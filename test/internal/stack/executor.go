@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// closeGrace is how long an executor that is stopping waits for its agents.
+// closeGrace is how long an executor waits for its running agents when it shuts down.
 const closeGrace = 10 * time.Second
 
 // A journalFile is the executor's journal on a file system that can be full.
@@ -110,7 +110,7 @@ func (e *executor) save(out []queue.Output) {
 	}
 }
 
-// reap unblocks the resources of an unkillable agent that has ended at last.
+// reap unblocks the resources of an unkillable agent after that agent has finally exited.
 func (e *executor) reap(run *agentRun) {
 	for _, name := range e.blocked[run] {
 		e.apply(e.core.Unblock(e.w.now, name))

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// stepTable returns the function for each verb of a step. The package comment describes them.
+// stepTable maps each step verb to the function that implements it. The package comment lists the
+// verbs.
 func stepTable() map[string]func(*world, Line) {
 	return map[string]func(*world, Line){
 		"kill":          (*world).killDaemon,
@@ -216,8 +217,8 @@ func (w *world) fillDisk(l Line) {
 	w.afterFault(length(l), func() {})
 }
 
-// breakService ends a service. If the step has the argument "sick", the service keeps
-// running and only its monitor fails.
+// breakService crashes a service. If the step has the argument "sick", the service keeps running and
+// only its monitor fails.
 func (w *world) breakService(l Line) {
 	m, s := w.instanceOf(w.pickResource(l))
 	switch {

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-func TestMessagingRestartOnTheRunnerCausesNoSecondFencing(t *testing.T) {
-	// The agent answers long after the restart, or at about the time of the restart.
+func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
+	// The fence agent finishes either long after messagingd restarts (5s) or at about the same time
+	// (1s).
 	for _, fenceTime := range []string{"5s", "1s"} {
 		v := variant{text: "cluster nodes=4 fence-time=" + fenceTime + "\nresource name=web prefer=node4\n" +
 			"power-off node=node4\nkill node=peer daemon=messagingd on=fence after=1s"}
@@ -23,7 +24,7 @@ func TestMessagingRestartOnTheRunnerCausesNoSecondFencing(t *testing.T) {
 	}
 }
 
-func TestFencingsSurvivePartitionsWithSeveralTimings(t *testing.T) {
+func TestFencingScenariosKeepGuaranteesWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
 		"agent-ends-the-boot-after-a-shutdown",
 		"client-is-cut-off-during-its-fencing",

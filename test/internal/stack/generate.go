@@ -9,19 +9,20 @@ import (
 	"slices"
 )
 
-// A generator draws one scenario. It uses swarm testing: each scenario has only a few
-// features and a few kinds of steps, so that they interact often.
+// A generator creates one random scenario. It uses swarm testing: each scenario is limited to a few
+// features and a few kinds of steps, so that those interact often.
 type generator struct {
 	rng       *rand.Rand
 	nodes     int
-	theme     *theme // nil if the scenario draws from all verbs
+	theme     *theme // nil if the scenario may use any kind of step
 	features  []string
 	resources []Line
 	others    []string // the names of remote nodes and guests
 	scenario  Scenario
 	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
 	machine, resource, daemon string
-	// If focused is set, nearly all steps aim at that machine, and the resources prefer it.
+	// If focused is true, nearly all steps target the machine named above, and the resources prefer
+	// that machine.
 	focused bool
 }
 
@@ -37,7 +38,7 @@ func Generate(seed uint64) Scenario {
 	for range count {
 		g.features = append(g.features, oneOf(g, features...))
 	}
-	if g.percent(15) { // Priorities matter only together with other features, so they are drawn separately too.
+	if g.percent(15) { // A priority matters only in combination with other features, so it gets an extra chance.
 		g.features = append(g.features, "priority")
 	}
 	g.drawCluster()

@@ -5,9 +5,10 @@ package stack
 
 import "slices"
 
-// A generated scenario consists of episodes with up to three parts. The first sets up a
-// condition that is harmless by itself. The second gives the cluster work, and the steps of the
-// third interfere with that work. A verb that is listed twice is drawn twice as often.
+// A generated scenario is a series of episodes, and each episode has up to three parts. The first part
+// sets up a condition that is harmless by itself. The second part gives the cluster work to do: a
+// change or an outage. The third part interferes with that work. The lists below hold the step verbs
+// for each part. A verb that is listed twice is chosen twice as often.
 var (
 	conditions = []string{
 		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
@@ -81,7 +82,7 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 		g.scenario = append(g.scenario, g.drawStep(condition, false))
 		soon := 35
 		if slices.Contains([]string{"kill", "hang", "crash-loop"}, condition) {
-			soon = 70 // These conditions are usually over by the time the cluster is at rest.
+			soon = 70 // Start the work early, or the condition would usually be over already.
 		}
 		l = l.withArg("after", g.maybeOneOf(soon, "0s", "20ms", "300ms", "2s"))
 	}
@@ -95,8 +96,9 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	g.drawInterferences(work, interferences)
 }
 
-// drawInterferences draws the steps that disturb some work. The first usually waits for a moment
-// of that work, and the others then follow quickly, while the work is still going on.
+// drawInterferences generates the steps that disturb the cluster while it is busy. The first step
+// usually waits for an event such as the start of an agent. The other steps follow quickly, while the
+// cluster is still busy.
 func (g *generator) drawInterferences(work string, verbs []string) {
 	on := ""
 	if g.percent(70) {
@@ -156,7 +158,8 @@ func (g *generator) pickTarget(atMoment bool) string {
 	return oneOf(g, g.machine, g.machine, g.node(), "dc", "host:"+g.resource, "host:"+g.resource)
 }
 
-// pickTargets returns a list of selectors that usually has one entry.
+// pickTargets returns a comma-separated list of machine selectors. The list usually has only one
+// entry.
 func (g *generator) pickTargets(atMoment bool) string {
 	first := g.pickTarget(atMoment)
 	switch {

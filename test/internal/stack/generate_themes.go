@@ -5,13 +5,13 @@ package stack
 
 import "strings"
 
-// A theme is the vocabulary from which a scenario is drawn. Steps that are drawn from all verbs
-// rarely meet in the same code, so many scenarios concentrate on one part of the stack. A theme
-// says only which words may occur. Their order, targets and timing are always random.
+// A theme limits a scenario to the steps and features that exercise one part of the stack. Without
+// such a limit, random steps rarely affect the same code. A theme only restricts the choice of steps.
+// Their order, targets and timing are still random.
 //
 // Each field is a list of words, and a word that is listed twice is drawn twice as often.
 type theme struct {
-	features string // the scenario has one of these in addition to its random features
+	features string // one of these is added to the scenario's random features
 	daemons  string // the daemons to kill, hang or crash
 	// These three fields hold the verbs for the parts of an episode.
 	conditions, work, interferences string
@@ -19,7 +19,7 @@ type theme struct {
 
 // themes lists the parts of the stack on which a scenario can concentrate.
 var themes = []theme{
-	{ // fence devices and the record of fencings
+	{ // fence devices and the fencing history
 		features:      "plain timing promotable promotable",
 		daemons:       "crmd crmd crmd messagingd cibd",
 		conditions:    "break-device break-device clear-history maintenance",
@@ -47,7 +47,7 @@ var themes = []theme{
 		work:          "shutdown shutdown partition partition power-off cold-start cold-start",
 		interferences: "write write write kill kill cold-start shutdown",
 	},
-	{ // plans that change while their actions run
+	{ // transitions that are interrupted while their actions run
 		features:      "vm vm promotable",
 		daemons:       "crmd crmd crmd transitiond pengined",
 		conditions:    "refresh move fail-action",
@@ -70,7 +70,7 @@ var themes = []theme{
 	},
 }
 
-// drawTheme picks a theme for half of all scenarios. The others draw from all verbs.
+// drawTheme picks a theme for half of all scenarios. The other scenarios may use any kind of step.
 func (g *generator) drawTheme() {
 	if g.percent(50) {
 		return
@@ -81,8 +81,8 @@ func (g *generator) drawTheme() {
 
 func (g *generator) word(list string) string { return oneOf(g, strings.Fields(list)...) }
 
-// drawThemedSteps draws episodes from the verbs of the theme. They mostly follow each other after
-// the cluster has healed, so that each one meets the state that the earlier ones left behind.
+// drawThemedSteps generates episodes from the theme's verbs. An episode usually waits until the
+// cluster has recovered from the previous one, so that it tests the state that was left behind.
 func (g *generator) drawThemedSteps() {
 	t := g.theme
 	g.daemon = g.word(t.daemons)
@@ -92,8 +92,9 @@ func (g *generator) drawThemedSteps() {
 	}
 }
 
-// drawAftermath ends some scenarios with one plain fault after everything has healed. Earlier steps
-// may have left wrong state behind that does no harm until the cluster relies on it.
+// drawAftermath appends one simple fault to some scenarios, to be injected after everything has
+// healed. The fault exposes incorrect state that earlier steps left behind, which stays hidden until
+// the cluster relies on it.
 func (g *generator) drawAftermath() {
 	if g.percent(60) {
 		return

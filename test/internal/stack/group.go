@@ -30,8 +30,8 @@ type member struct {
 	deliver func(from messaging.MemberID, body []byte)
 }
 
-// join adds a member to its group. The callback lost runs in the client if the messaging
-// daemon dies.
+// join adds a member to its process group. If the messaging daemon dies, the "lost" callback runs in
+// the client.
 func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}

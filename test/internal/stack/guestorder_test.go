@@ -5,8 +5,9 @@ package stack
 
 import "testing"
 
-// The stop of a container fences its guest, so it cannot wait for the resources in the guest that are ordered after it.
-func TestGuestIsRecoveredUnderResourcesOrderedAfterItsContainer(t *testing.T) {
+// A failed guest node is fenced by stopping its container. That stop must not wait for resources
+// inside the guest, even if an ordering constraint says that they stop before the container.
+func TestGuestRecoveryDoesNotWaitForDependentResourcesInGuest(t *testing.T) {
 	for name, resources := range map[string]string{
 		"primitive":  "resource name=ip after=box prefer=inner",
 		"indirect":   "resource name=web after=box prefer=node1\nresource name=ip after=web prefer=inner",

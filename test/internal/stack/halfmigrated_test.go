@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// The administrator sends a migrating resource elsewhere. It must get there by a second live
-// migration, whichever action of the first one is running, and even if the DC changes meanwhile.
+// The administrator moves a resource again while it is still migrating. The resource must reach the
+// new target by a second live migration. This must work at every stage of the first migration, and
+// even if the DC changes meanwhile.
 func TestInterruptedMigrationIsCompleted(t *testing.T) {
 	const cluster = "cluster nodes=4\nresource name=vm migrate_to=20s migrate_from=20s stop=20s prefer=node2 "
 	kinds := map[string]variant{
@@ -54,8 +55,9 @@ func actionsAfterMove(trace string) string {
 	return strings.Join(list, ", ")
 }
 
-// The node that holds a remote connection is in standby for a moment, and is available again
-// before the target has connected.
+// A brief standby makes a remote connection migrate away from its node. The standby ends before the
+// migration target has connected. The migration must still finish, without a restart of the
+// connection.
 func TestInterruptedMigrationOfConnectionIsCompleted(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3
 remote

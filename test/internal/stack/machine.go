@@ -26,8 +26,8 @@ func (d daemon) hangLimit() time.Duration {
 	return 15 * time.Second
 }
 
-// A machine is a cluster node, a remote node or a guest, with everything that outlives its
-// processes.
+// A machine is a cluster node, a remote node or a guest node. It also holds the state that survives
+// daemon restarts, such as disks and running services.
 type machine struct {
 	w    *world
 	name string
@@ -61,11 +61,11 @@ type machine struct {
 	disk          cibDisk
 	snapshot      cibSnapshot
 	journal       journalFile
-	lease         step.Lease  // the lease that is kept for the next controller of this boot
+	lease         step.Lease  // the watchdog lease, which survives a controller restart but not a reboot
 	watchdog      int         // counts the times that the watchdog was fed or disarmed
 	agents        []*agentRun // the running agents, including those whose executor has died
 	services      map[string]*service
-	holds         map[string]bool // the connections to remote nodes that were started here
+	holds         map[string]bool // the remote connections and fence devices that were started here
 	fencingStatus fencingStatus
 }
 
@@ -138,7 +138,7 @@ func (m *machine) reset(why string) {
 	})
 }
 
-// startStack starts the daemons, each at its own time.
+// startStack starts the daemons, each after its own random delay.
 func (m *machine) startStack() {
 	if !m.on || m.enabled || m.remote == nil && !m.configured {
 		return
@@ -195,8 +195,8 @@ func (m *machine) kill(d daemon) {
 	m.w.noteFencingCause(m, d.String()+" died")
 	m.procs[d].exit()
 	m.startLater(d, restartDelay+m.w.randomBetween(10*time.Millisecond, 100*time.Millisecond))
-	// An orderly stop continues once the controller has ended. On a remote node, it
-	// continues once the only daemon has ended.
+	// If the node is shutting down, the controller's death lets the remaining daemons stop. On a
+	// remote node, the death of its only daemon has the same effect.
 	if m.stopping && (d == controllerDaemon || m.remote != nil) {
 		m.stopDaemons()
 	}
@@ -234,7 +234,7 @@ func (m *machine) stopStack(done func()) {
 	}
 }
 
-// stopDaemons stops the daemons that are left when the controller has ended.
+// stopDaemons stops the remaining daemons after the controller has exited.
 func (m *machine) stopDaemons() {
 	m.enabled, m.stopping = false, true
 	m.procs[controllerDaemon].exit()

@@ -3,13 +3,13 @@
 
 package stack
 
-// An edit replaces a piece of source code, which must occur once in its file. In the
-// replacement, $0 stands for that piece, and MUTANT for a condition that is true only while
-// the mutant is being tested.
+// An edit replaces a piece of source code, which must occur exactly once in its file. In the
+// replacement text, $0 stands for the original code. The word MUTANT stands for a condition that is
+// true only while the mutant is being tested.
 type edit struct{ file, old, replacement string }
 
-// Several mutants need these edits, because the product guards against some faults in more
-// than one place.
+// These edits are shared by several mutants. The product has more than one safeguard against some
+// faults, and a mutant must disable them all.
 var (
 	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
 	trustQuorumFlag = edit{
@@ -31,8 +31,8 @@ var (
 	}
 )
 
-// mutants lists bugs that earlier releases had. Each is named after the scenario in
-// testdata that catches it.
+// The mutants map holds edits that reintroduce bugs of earlier releases. Each mutant is named after
+// the scenario in testdata that catches it.
 var mutants = map[string][]edit{
 	"stale-cib-boots-first":        {ignoreTerms, trustQuorumFlag},
 	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},

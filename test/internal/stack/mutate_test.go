@@ -23,8 +23,8 @@ import (
 var keepMutants = flag.String("keep-mutants", "",
 	"keep the program with the mutants in this `file`; QUORATE_MUTANT selects one")
 
-// mutantSwitch is added to each package that has edits. All mutants are compiled into one
-// program, and this variable selects one of them.
+// mutantSwitch is a source file that is added to each edited package. All mutants are compiled into
+// one program, and the variable in this file selects the active one.
 const mutantSwitch = `package %s
 
 import "os"
@@ -104,8 +104,8 @@ func buildMutants(t *testing.T) string {
 
 var verdict = regexp.MustCompile(`FAILURE (G\d: .*)`)
 
-// replayMutant runs a seed or a scenario file with one mutant, or with none if its name is empty.
-// It returns the broken guarantee, or "".
+// replayMutant runs a seed or a scenario file with the named mutant enabled. An empty name enables no
+// mutant. It returns the violated guarantee, or "" if the run passes.
 func replayMutant(t *testing.T, program, mutant, scenario string) string {
 	t.Helper()
 	run := exec.CommandContext(t.Context(), program, "-test.run=Replay", "-replay="+scenario)

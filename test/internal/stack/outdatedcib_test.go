@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-// Node 3 has missed that db was disabled, and gets quorum from a node whose cibd stays away for a while.
+// Node3 is down when the resource "db" is disabled, so its CIB is outdated. It later forms a quorum
+// with node2, whose cibd is down for a while. Node3 must not start or fence anything until that cibd
+// is back.
 func TestDCWaitsForCurrentCIB(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
 resource name=db prefer=node1
@@ -32,8 +34,9 @@ kill node=node2 daemon=cibd for=150s after=20001ms`}.play(t, 0)
 	}
 }
 
-// The wait outlasts the time that a recovery may take. Node 3 starts db once the missing cibd is back.
-func TestLongWaitForCurrentCIBIsShownAndEnds(t *testing.T) {
+// The DC waits for a current CIB for longer than a recovery may normally take. Node3 must start the
+// resource "db" once the missing cibd is back.
+func TestDCReportsLongWaitForCurrentCIBAndThenRecovers(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 boot-time=2s start-spread=3s
 resource name=db prefer=node1
 shutdown node=node3 for=3m
@@ -53,7 +56,7 @@ kill node=node2 daemon=cibd for=10m after=20001ms`}.play(t, 0)
 	}
 }
 
-func TestClusterWithoutMajorityRecoversBesideNodeWithoutCIB(t *testing.T) {
+func TestCIBDaemonOutageDoesNotBlockRecoveryIfMajorityIsOptional(t *testing.T) {
 	for _, cluster := range []string{"nodes=2", "nodes=3 no-quorum-policy=ignore"} {
 		_, failure := variant{text: "cluster " + cluster + `
 resource name=db prefer=node1

@@ -25,8 +25,8 @@ var daemonNames = []string{"messagingd", "cibd", "lrmd", "pengined", "transition
 
 func (d daemon) String() string { return daemonNames[d] }
 
-// A stream is a connection into a process. The events of one stream keep their order, and
-// those of different streams may be reordered.
+// A stream is a channel on which a process receives events. Events on the same stream arrive in order,
+// but events on different streams may be reordered.
 type stream int
 
 const (
@@ -68,7 +68,7 @@ func (p *process) running() bool { return p.alive() && p.paused == 0 }
 // after runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
-// post runs f in the process after a short delay, behind the earlier events of the stream.
+// post runs f in the process after a short delay, and after all earlier events on the same stream.
 func (p *process) post(s stream, f func()) {
 	p.last[s] = max(p.last[s], p.w.now+p.w.randomBetween(50*time.Microsecond, p.w.cfg.latency))
 	p.w.schedule(p.last[s], p, f)

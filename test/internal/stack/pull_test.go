@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// An agent may do all the work of a migration in migrate_from. The resource then still runs on the source
-// after a successful migrate_to, so the source must stop it or reset itself like any other host.
-func TestSourceOfPulledMigrationCountsAsActive(t *testing.T) {
+// Some agents move the service in migrate_from rather than in migrate_to, which these tests call a
+// pulled migration. The resource then still runs on the source after migrate_to has succeeded. Like
+// any node with an active resource, the source must stop the resource or reset itself when it fails.
+func TestResourceCountsAsActiveOnSourceUntilMigrateFromEnds(t *testing.T) {
 	faults := map[string]string{
 		"cut off":          "partition node=node2 for=5m",
 		"target cut off":   "partition node=node3 for=5m",
@@ -37,8 +38,10 @@ func TestSourceOfPulledMigrationCountsAsActive(t *testing.T) {
 	}
 }
 
-// Without fencing, the checkers accept a second copy, although a node that can stop its resources must do so.
-func TestSourceOfPulledMigrationStopsItBeforeItWithdraws(t *testing.T) {
+// A source node that loses its cibd can still stop the resource, and must do so before the resource
+// starts elsewhere. The test examines the trace, because the checkers tolerate a second copy when
+// fencing is disabled.
+func TestMigrationSourceStopsResourceWhenItLosesCIBDaemon(t *testing.T) {
 	pulled := variant{text: `cluster nodes=3 fencing=none
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s
 move resource=vm to=node3
@@ -51,8 +54,9 @@ kill node=node2 daemon=cibd for=5m on=migrate_to after=1s`}
 	})
 }
 
-// The source leaves in maintenance mode before migrate_from has run.
-func TestSourceOfPulledMigrationDoesNotCountAsStopped(t *testing.T) {
+// The source node shuts down in maintenance mode before migrate_from has run, so the resource is still
+// running there.
+func TestSourceThatLeavesMidMigrationDoesNotCountAsStopped(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 fencing=watchdog
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s
 move resource=vm to=node3

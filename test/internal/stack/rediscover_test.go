@@ -13,12 +13,13 @@ import (
 
 var rediscover = flag.Bool("rediscover", false, "check how many mutants the recorded random seeds rediscover")
 
-// minRediscovered is how many mutants random seeds must find without a written scenario.
+// minRediscovered is the minimum number of mutants that randomly generated scenarios must catch.
 const minRediscovered = 20
 
-// rediscoveringSeeds holds, for each mutant, a random seed that fails with it and passes without it.
-// Any change to the generator, and some changes to the product's timing, make entries stale. That
-// is why the check runs only on request. docs/testing.md describes how to find a new seed.
+// rediscoveringSeeds maps each mutant to a seed whose scenario fails with the mutant and passes
+// without it. Entries go stale after any change to the generator and after some changes to the
+// product's timing. The test therefore runs only on request. docs/testing.md describes how to find a
+// new seed.
 var rediscoveringSeeds = map[string]uint64{
 	"cib-of-the-last-node-restarts":              1549,
 	"controller-in-a-crash-loop":                 164,
@@ -46,7 +47,7 @@ var rediscoveringSeeds = map[string]uint64{
 	"watchdog-behind-a-one-way-link":             240,
 }
 
-func TestRecordedSeedsRediscoverPastFaults(t *testing.T) {
+func TestRecordedSeedsRediscoverPastBugs(t *testing.T) {
 	if !*rediscover {
 		t.Skip("-rediscover is not set")
 	}

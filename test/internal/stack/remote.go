@@ -16,7 +16,7 @@ import (
 // Timing of the link to a remote node.
 const (
 	linkPoll    = 500 * time.Millisecond
-	linkSilence = 5 * time.Second // a session that hears nothing for this long ends
+	linkSilence = 5 * time.Second // a session ends after this long without an answer
 )
 
 // A remoteSide is the state of a remote or guest node, apart from its executor.
@@ -29,7 +29,7 @@ type remoteSide struct {
 	cut       int // the number of faults that keep the machine off the network
 }
 
-// A session is the attachment of a controller to a remote node.
+// A session is a controller's connection to the executor of a remote node.
 type session struct {
 	c       *controller
 	on      step.Machine
@@ -160,7 +160,8 @@ func (s *session) live() bool {
 	return s.wanted() && s.to.remote.session == s && s.serving != nil && s.serving.alive()
 }
 
-// poll notices that a session has ended, and begins the next one.
+// poll checks the session periodically. It reports a lost connection to the controller, and reconnects
+// when possible.
 func (s *session) poll() {
 	c, side := s.c, s.to.remote
 	switch {

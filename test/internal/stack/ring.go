@@ -10,12 +10,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// restartGrace is how long a ring waits for a messaging daemon whose port is closed.
+// restartGrace is the minimum time that a ring waits for a crashed messaging daemon to restart.
 const restartGrace = 1100 * time.Millisecond
 
-// The network models only the guarantees of the Totem protocol. A ring orders messages as long
-// as all its members reach each other. Otherwise it stalls, and each side forms a new ring
-// when its own timeout expires.
+// A network models the guarantees of the Totem protocol, not the protocol itself. A ring delivers
+// messages in order as long as all its members can reach each other. Otherwise the ring stalls, and
+// each side forms a new ring when its own timeout expires.
 type network struct {
 	w       *world
 	seq     uint64 // the sequence number of the last ring
@@ -63,7 +63,8 @@ func startBus(p *process) *bus {
 // isWorking reports whether the daemon is in a ring that orders messages.
 func (b *bus) isWorking() bool { return b != nil && b.running() && b.ring != nil && !b.ring.stalled }
 
-// deliverInOrder runs f at the next place in the ring's total order.
+// deliverInOrder runs f as the next event in the ring's total order. If the ring is stalled, f is
+// queued.
 func (b *bus) deliverInOrder(f func()) {
 	if b.isWorking() && len(b.waiting) == 0 {
 		f()
@@ -195,7 +196,7 @@ func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	case b.m.side == missing.m.side && missing.left:
 		return 0
 	case b.m.side == missing.m.side && missing.dead && missing.m.on:
-		// The port stays open for as long as systemd intends to restart the daemon.
+		// The peers wait for a restart, because systemd keeps the dead daemon's port open meanwhile.
 		return n.w.randomBetween(restartGrace, max(restartGrace, token))
 	}
 	return n.w.randomBetween(token, token*5/4)
@@ -224,7 +225,7 @@ func (n *network) install(members []*bus) {
 	}
 }
 
-// watch passes the present quorum view and each later one to a client.
+// watch sends the current quorum view to a client, followed by every later view.
 func (b *bus) watch(client *process, f func(messaging.QuorumView)) {
 	send := func(v messaging.QuorumView) {
 		client.post(quorumStream, func() { f(v) })

@@ -15,8 +15,8 @@ import (
 // cluster come first, and the steps follow in the order in which they happen.
 type Scenario []Line
 
-// A Line is a verb with named arguments, as in "kill node=dc daemon=crmd". Every argument
-// has a default, which is what allows [Shrink] to remove any of them.
+// A Line is a verb with named arguments, as in "kill node=dc daemon=crmd". Every argument has a
+// default, so [Shrink] can remove arguments without making the line invalid.
 type Line struct {
 	Verb string
 	Args []Arg

@@ -25,8 +25,8 @@ type script struct {
 	moment  moment // the last moment that a step waited for
 }
 
-// A moment is the beginning of something that a fault can disturb: an action of an agent, a
-// fencing, a join or a merge of rings.
+// A moment is an event that a step can wait for, so that a fault hits at a critical time. Examples are
+// the beginning of an agent's action, of a fencing or of a join, and a merge of rings.
 type moment struct {
 	kind       string
 	node, peer *machine // peer is the other end of a migration or a fencing
@@ -35,9 +35,9 @@ type moment struct {
 
 func (s *script) done() bool { return s.next == len(s.steps) }
 
-// nextStep waits until the next step is due. A step with the argument "on" waits for a
-// [pickMoment], a step with "after" waits for that duration, and any other step waits until the
-// cluster is idle. A step with "healed" first waits for the end of all faults.
+// nextStep schedules the next step. A step with the argument "on" waits for that kind of [moment], and
+// a step with "after" waits for that duration. Any other step waits until the cluster is idle. A step
+// with "healed" first waits for the end of all faults.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -121,7 +121,8 @@ func (w *world) pick(selector string) *machine {
 	return m
 }
 
-// pickNode is like pick, but returns the responsible cluster node for a remote node.
+// pickNode is like pick, but always returns a cluster node. If the selector refers to a remote node,
+// pickNode returns the cluster node that holds its connection.
 func (w *world) pickNode(selector string) *machine {
 	m := w.pick(selector)
 	switch {
@@ -133,7 +134,8 @@ func (w *world) pickNode(selector string) *machine {
 	return w.nodes[0]
 }
 
-// pickAll returns the machines of a list of selectors. "all" means all cluster nodes.
+// pickAll returns the machines that a comma-separated list of selectors refers to. The list "all"
+// means all cluster nodes.
 func (w *world) pickAll(list string) []*machine {
 	if list == "all" {
 		return w.nodes
@@ -155,7 +157,8 @@ func (w *world) pickResource(l Line) *resource {
 	return w.cfg.resource(w.script.moment.resource)
 }
 
-// dc returns the node that considers itself the DC, preferably one with quorum, or nil.
+// dc returns a node that considers itself the DC, or nil if there is none. It prefers a node with
+// quorum.
 func (w *world) dc() *machine {
 	var found *machine
 	for _, m := range w.nodes {
@@ -179,7 +182,8 @@ func (w *world) hostOf(name string) *machine {
 	return m
 }
 
-// spareFor returns the next healthy cluster node after the one that runs a resource, or nil.
+// spareFor returns a healthy cluster node other than the resource's host, or nil. The search begins
+// after the host in the node list.
 func (w *world) spareFor(name string) *machine {
 	host := slices.Index(w.nodes, w.hostOf(name))
 	for i := 1; i < len(w.nodes); i++ {

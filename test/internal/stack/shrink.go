@@ -5,8 +5,9 @@ package stack
 
 import "slices"
 
-// Shrink reduces s to a minimal scenario that fails with the same signature. Removing any
-// one line or argument from the result makes that failure disappear.
+// Shrink reduces s to a minimal scenario that fails with the same signature. It removes lines and
+// arguments one at a time for as long as the failure remains. It always keeps the cluster line and the
+// arguments that name a step's subject.
 func Shrink(s Scenario, signature string) Scenario {
 	return shrink(s, func(candidate Scenario) bool {
 		f := Run(candidate, nil)

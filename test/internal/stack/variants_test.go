@@ -18,7 +18,8 @@ type variant struct {
 	meta [][3]string // the ID of the attribute set, the name and the value
 }
 
-// play runs the scenario with one timing, and returns its trace and its failure.
+// play runs the scenario with the given seed for its random delays. It returns the trace and the
+// failure, if any.
 func (v variant) play(t *testing.T, timing int) (string, *Failure) {
 	t.Helper()
 	s, err := Parse(strings.Replace(v.text, "cluster", fmt.Sprint("cluster timing=", timing), 1))
@@ -45,9 +46,10 @@ func (v variant) without(part string) variant {
 	return v
 }
 
-// keepsGuarantees checks that a faulty scenario and its control scenario both keep the guarantees.
-// It tries several timings, because the timing determines whether an agent finishes its work before
-// it fails. The optional callback examines the trace of each run.
+// keepsGuarantees checks that two scenarios keep the guarantees: one that provokes a bug, and a
+// similar baseline that does not. Each runs with several seeds for its random delays, because timing
+// decides whether an agent does its work before it fails. The optional callback examines the trace of
+// each run.
 func keepsGuarantees(t *testing.T, control, faulty variant, check func(trace string) string) {
 	t.Helper()
 	for i, v := range []variant{control, faulty} {
@@ -78,7 +80,7 @@ move resource=vm to=node3 on=migrate_to after=5s`
 		}, nil)
 }
 
-func TestCloneMinOrderSurvivesSecondPlan(t *testing.T) {
+func TestOrderingWithCloneMinHoldsAfterRescheduling(t *testing.T) {
 	const text = `cluster nodes=3
 resource name=db kind=clone start=10s
 resource name=app after=db
@@ -87,9 +89,10 @@ write on=start after=3s`
 	keepsGuarantees(t, variant{text: text}, variant{text: text, meta: [][3]string{{"db-clone-meta", "clone-min", "2"}}}, nil)
 }
 
-// The connection fails on node1 and is recovered elsewhere. Later it returns to node1, because its
-// next holder is lost, and the remote node takes a few seconds to answer.
-func TestRecoveredConnectionFailureDoesNotFenceAgain(t *testing.T) {
+// A remote connection fails on node1 and is recovered on another node. That node then loses power, so
+// the connection returns to node1, where it takes a few seconds to start. The old failure on node1
+// must not get the remote node fenced again.
+func TestOldConnectionFailureDoesNotFenceRemoteNodeAgain(t *testing.T) {
 	v := variant{text: `cluster nodes=3 boot-time=5s
 remote
 resource name=web prefer=far
@@ -106,7 +109,7 @@ write after=2s`}
 	})
 }
 
-func TestRecoveredFailureDoesNotRestartDemotedInstance(t *testing.T) {
+func TestOldFailureDoesNotRestartInstanceAfterDemotion(t *testing.T) {
 	v := variant{text: `cluster nodes=3
 resource name=db kind=promotable
 move resource=db to=node1

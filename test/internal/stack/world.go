@@ -33,7 +33,8 @@ type Failure struct {
 	At time.Duration
 }
 
-// Signature identifies the failures that look alike.
+// Signature returns a key for grouping similar failures. It consists of the checker and the kind of
+// failure.
 func (f *Failure) Signature() string { return f.Checker + ": " + f.Kind }
 
 func (f *Failure) Error() string {
@@ -53,7 +54,7 @@ type world struct {
 
 	agentFaults []agentFault
 	faultsUntil time.Duration // when the last fault injected so far ends
-	busyUntil   time.Duration // when the last running agent or fence device finishes
+	busyUntil   time.Duration // when all running agents and fence devices will have finished
 	activeAt    time.Duration // when the cluster last did something
 
 	recovery      recovery
@@ -204,7 +205,7 @@ func (w *world) logf(m *machine, format string, args ...any) {
 	fmt.Fprintf(w.trace, "%9.3f %-5s %s\n", w.now.Seconds(), name, fmt.Sprintf(format, args...))
 }
 
-// must panics on an error that no fault of the model can cause.
+// must panics if err is not nil. It is for errors that no simulated fault can cause.
 func must(err error) {
 	if err != nil {
 		panic(err)
