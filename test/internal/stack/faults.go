@@ -251,6 +251,6 @@ func (w *world) failAction(l Line) {
 }
 
 func (w *world) breakDevice(l Line) {
-	w.device = device{fault: l.text("how", "fails"), until: w.now + length(l)}
+	w.device.fault, w.device.until = l.text("how", "fails"), w.now+length(l)
 	w.afterFault(length(l), func() {})
 }
