@@ -6,6 +6,7 @@ package sched
 import (
 	"slices"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -30,12 +31,33 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 		}
 	}
 	proofs, possible := l.actionsProvingStopped()
+	for _, host := range l.lostHosts() {
+		if s.c.CanFence(host) {
+			proofs = append(proofs, s.fenceOp(host, "", false, "", false))
+		} else if s.c.Options.FencingEnabled {
+			possible = false
+		}
+	}
 	for _, proof := range proofs {
 		order(proof, f, rel)
 	}
 	if !possible {
 		f.clear(runnable)
 	}
+}
+
+// lostHosts returns the unclean nodes on which a container is active, or to which it may have migrated.
+func (r *rsc) lostHosts() []*node {
+	hosts := slices.Clone(r.ActiveOn)
+	for _, source := range r.ActiveOn {
+		ops, start, stop := status.SortedHistory(r.s.c.History(source.Name, r.ID))
+		for _, op := range ops[max(start, stop)+1:] {
+			if document.Get(op, "operation") == taskMigrateTo {
+				hosts = append(hosts, r.s.findNode(document.Get(op, "migrate_target")))
+			}
+		}
+	}
+	return slices.DeleteFunc(hosts, func(n *node) bool { return n == nil || !n.Unclean || n.IsGuest() })
 }
 
 // actionsProvingStopped returns the probes and fencing actions whose success proves that a
@@ -189,7 +211,10 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 			actions = activationsOfUnprobed(r.children, guest, actions)
 			continue
 		}
-		if r.knownOn(guest) || r.cannotRunInGuest() || r.InBundle() || r.s.c.IsRecordedStopped(r.Resource, guest) {
+		if r.InBundle() && !r.mayBeActiveOn(guest) {
+			continue
+		}
+		if r.knownOn(guest) || r.cannotRunInGuest() || r.s.c.IsRecordedStopped(r.Resource, guest) {
 			continue
 		}
 		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !r.isReportedBy(guest) {

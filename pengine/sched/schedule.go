@@ -51,10 +51,10 @@ type Result struct {
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
-	futile, stranded := futileActions{}, strandedTasks{}
+	futile, stranded, withheld := futileActions{}, strandedTasks{}, withheldActions{}
 	// The loop ends because each round names other nodes, resources or actions.
 	for {
-		s, err := runStages(in, set, noMigration, futile, stranded)
+		s, err := runStages(in, set, noMigration, futile, stranded, withheld)
 		if err != nil {
 			return nil, err
 		}
@@ -66,25 +66,27 @@ func Schedule(in Input) (*Result, error) {
 		if s.updateStrandedTasks() || s.updateFutileActions() {
 			continue
 		}
-		impossible := s.impossibleMigrations()
-		if len(impossible) == 0 {
+		if impossible := s.impossibleMigrations(); len(impossible) > 0 {
+			// Schedule again, and this time stop and start these resources.
+			noMigration = append(noMigration, impossible...)
+			continue
+		}
+		if !s.updateWithheldActions() {
 			s.warnAboutStalledActions()
 			return s.result(), nil
 		}
-		// Schedule again, and this time stop and start these resources.
-		noMigration = append(noMigration, impossible...)
 	}
 }
 
 func runStages(
-	in Input, set status.Settings, noMigration []string, futile futileActions, stranded strandedTasks,
+	in Input, set status.Settings, noMigration []string, futile futileActions, stranded strandedTasks, withheld withheldActions,
 ) (*scheduler, error) {
 	c, err := status.Unpack(in.CIB, set)
 	if err != nil {
 		return nil, err
 	}
 	s := newScheduler(c, in)
-	s.noMigration, s.futile, s.stranded = noMigration, futile, stranded
+	s.noMigration, s.futile, s.stranded, s.withheld = noMigration, futile, stranded, withheld
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
 		s.processIntents,
@@ -105,6 +107,7 @@ func runStages(
 		s.awaitRemovedReplicas,
 		s.connectBeforeUnfencing,
 		s.awaitDemotionsOnPendingNodes,
+		s.withholdActions,
 		s.applyOrderings,
 		s.awaitStopsAfterFailedDemotions,
 		s.awaitFencingOfPromotedReplicas,

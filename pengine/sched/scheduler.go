@@ -37,6 +37,7 @@ type scheduler struct {
 	noMigration     []string            // IDs of the resources that an earlier round could not migrate
 	futile          futileActions
 	stranded        strandedTasks
+	withheld        withheldActions
 	missingPartners map[missingPartner]bool
 	scores          []Line
 	notes           []string

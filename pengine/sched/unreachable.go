@@ -52,10 +52,11 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 
 // awaitHiddenDependents delays the stops and demotions of what an unprobed resource depends on, if that
 // resource may be running on a disconnected node. They wait until the node has been probed or fenced.
+// So does the resource itself if its guest goes down without being probed.
 func (s *scheduler) awaitHiddenDependents() {
 	var needs requirements
 	for _, n := range s.nodes {
-		if n.Connection == nil || !s.c.WasInUse(n) || s.canProbeAtOnce(n) {
+		if !s.mayRunUnseen(n) {
 			continue
 		}
 		if needs == nil {
@@ -64,7 +65,17 @@ func (s *scheduler) awaitHiddenDependents() {
 		for _, top := range s.rscs {
 			for _, r := range top.primitives() {
 				for _, proof := range r.proofsOfStateOn(n) {
-					r.holdPrerequisites(needs.of(r), proof)
+					s.holdUntil(proof, r.stopsOfPrerequisites(needs.of(r)))
+				}
+			}
+		}
+		if !n.IsGuest() || n.Connection.InBundle() {
+			continue
+		}
+		for _, r := range s.hiddenOn(n, needs) {
+			for _, proof := range r.proofsOfStateOn(n) {
+				if !proof.isProbe() {
+					s.holdUntil(proof, r.conflictsOfHidden())
 				}
 			}
 		}
@@ -80,15 +91,33 @@ func (r *rsc) proofsOfStateOn(n *node) []*action {
 	if f := r.s.fencingOf(n); f != nil && f.belongsInGraph() {
 		return []*action{f}
 	}
-	for _, a := range r.findTask(taskMonitor, n, true) {
-		if a.isProbe() && a.belongsInGraph() {
-			return []*action{a}
-		}
+	if probe := r.probeOn(n); probe != nil {
+		return []*action{probe}
 	}
 	if !n.IsGuest() {
 		return nil
 	}
 	return r.s.of[n.Connection.Launcher].actionsEnding()
+}
+
+// probeOn returns the probe in the graph that shows whether a primitive runs on a node, or nil. The
+// instances of an anonymous clone share one probe.
+func (r *rsc) probeOn(n *node) *action {
+	sharing := []*rsc{r}
+	if top := r.top(); top.isAnonymousClone() {
+		sharing = top.primitives()
+	}
+	for _, k := range sharing {
+		if k.XMLID() != r.XMLID() {
+			continue
+		}
+		for _, a := range k.findTask(taskMonitor, n, true) {
+			if a.isProbe() && a.belongsInGraph() {
+				return a
+			}
+		}
+	}
+	return nil
 }
 
 // actionsEnding returns the actions in the graph after which a container is known to be down: its stops,
@@ -104,17 +133,21 @@ func (r *rsc) actionsEnding() []*action {
 	return slices.DeleteFunc(steps, func(a *action) bool { return a == nil || !a.belongsInGraph() })
 }
 
-// holdPrerequisites orders the stops and demotions of the prerequisites of r after an action, unless that
-// action waits for them.
-func (r *rsc) holdPrerequisites(prerequisites []*rsc, first *action) {
+// stopsOfPrerequisites returns the stops and demotions of the given prerequisites of r.
+func (r *rsc) stopsOfPrerequisites(prerequisites []*rsc) (actions []*action) {
 	for _, p := range prerequisites {
-		if p.Variant != status.Primitive || p.Is(status.IsConnection) || p.Top(true) == r.Top(true) {
-			continue
+		if p.Variant == status.Primitive && !p.Is(status.IsConnection) && p.Top(true) != r.Top(true) {
+			actions = slices.Concat(actions, p.findTask(taskStop, nil, false), p.findTask(taskDemote, nil, false))
 		}
-		for _, a := range slices.Concat(p.findTask(taskStop, nil, false), p.findTask(taskDemote, nil, false)) {
-			if !a.is(pseudo) && a.belongsInGraph() && !r.s.dependsOn(first, a, map[*action]bool{}) {
-				order(first, a, relOrdered)
-			}
+	}
+	return actions
+}
+
+// holdUntil orders some actions after the first one, except for those that it waits for.
+func (s *scheduler) holdUntil(first *action, actions []*action) {
+	for _, a := range actions {
+		if !a.is(pseudo) && a.belongsInGraph() && !s.dependsOn(first, a, map[*action]bool{}) {
+			order(first, a, relOrdered)
 		}
 	}
 }

@@ -38,6 +38,13 @@ func (c *Cluster) WasInUse(n *Node) bool {
 	return document.Get(state, "in_ccm") == "true" || len(c.unprobedOn(n, state)) > 0
 }
 
+// IsUntracked reports whether the status section says nothing about a remote or guest node, because the node
+// has never been connected or the section was lost. The result is always false for a CIB that comes from Pacemaker.
+func (c *Cluster) IsUntracked(n *Node) bool {
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	return document.Get(state, "absent") == "" && document.Child(state, "lrm") == nil && c.IsRunByQuorate()
+}
+
 // AwaitsConnection reports whether a remote node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
