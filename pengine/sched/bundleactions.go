@@ -48,15 +48,16 @@ func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 }
 
 func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
-	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockPromotions(first, then, flags, rel)
+	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockInstances(first, then, flags, rel)
 }
 
-// blockPromotions handles a bundle whose promotion is ordered after an unrunnable action. It makes
-// the promotions of the instances inside the bundle unrunnable too. Pacemaker misses those
-// promotions, because it applies the ordering only to the containers, which are never promoted.
-// An asymmetrical order leaves an instance alone that is promoted already.
-func (b bundleVariant) blockPromotions(first, then *action, flags actionFlags, rel relation) changedActions {
-	if then.task != taskPromote || then.rsc != b.rsc || b.bundle.child == nil {
+// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It makes
+// that task unrunnable for the instances inside the bundle too. Pacemaker applies the ordering only to the
+// containers, which are never promoted, and which an asymmetrical order leaves running.
+// An asymmetrical order leaves an instance alone that has the role already.
+func (b bundleVariant) blockInstances(first, then *action, flags actionFlags, rel relation) changedActions {
+	applies := then.task == taskPromote || then.task == taskStart && rel.is(relAsymmetric)
+	if !applies || then.rsc != b.rsc || b.bundle.child == nil {
 		return 0
 	}
 	if rel&(relUnrunnableFirstBlocks|relAsymmetric) == 0 || flags.is(runnable) || !b.s.c.IsRunByQuorate() {
@@ -64,7 +65,7 @@ func (b bundleVariant) blockPromotions(first, then *action, flags actionFlags, r
 	}
 	var ch changedActions
 	for _, instance := range b.bundle.child.primitives() {
-		for _, a := range instance.findTask(taskPromote, nil, false) {
+		for _, a := range instance.findTask(then.task, nil, false) {
 			if !a.is(runnable) || rel.is(relAsymmetric) && a.is(optional) {
 				continue
 			}

@@ -142,6 +142,7 @@ func (s *scheduler) settleCollectiveOrders() {
 			s.updateCollectiveOrders(then)
 			then.restartBelowMinimum()
 			then.keepMemberRolesInOrder()
+			then.promoteAfterRestart()
 		}
 	}
 }
@@ -154,33 +155,19 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 			continue
 		}
 		found = found || first.rsc.Variant != status.Primitive || then.rsc.Variant != status.Primitive
-		if in.rel.is(relFirstImpliesThen) && (first.promotesInstances() || first.restoresRoleFor(then)) {
-			first.rsc.promoteAfterRestart()
-		}
 	}
 	if found {
 		s.update(then)
 	}
 }
 
-// promotesInstances reports whether an action stands for the promotions in a clone or bundle.
-func (a *action) promotesInstances() bool {
-	return a.rsc.Variant >= status.Clone && (instanceTask(a) == taskPromote || instanceTask(a) == taskPromoted)
-}
-
-// promoteAfterRestart requires the promotion of each instance that is demoted only because an
-// ordering restarts it. Pacemaker leaves that promotion to the next transition, so the resources
-// that depend on it are not restarted.
-func (r *rsc) promoteAfterRestart() {
-	for _, p := range r.primitives() {
-		if !slices.ContainsFunc(p.findTask(taskDemote, nil, false), (*action).interruptsResource) {
-			continue
-		}
-		for _, a := range p.findTask(taskPromote, nil, false) {
-			if a.is(optional | runnable) {
-				a.require()
-			}
-		}
+// promoteAfterRestart requires the promotion of an instance that is demoted only because an ordering
+// restarts it. It ignores all other actions. Pacemaker leaves that promotion out, so the resources that
+// depend on it are not restarted, and the monitor of the promoted role fails.
+func (a *action) promoteAfterRestart() {
+	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
+		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
+		a.require()
 	}
 }
 

@@ -35,8 +35,7 @@ func (s *scheduler) updateFutileActions() (changed bool) {
 // hasEffect reports whether the finished graph does what an action stands for.
 func (a *action) hasEffect() bool {
 	if a.minRunnable > 0 {
-		_, _, falls := a.fallsBelowMinimum()
-		return falls
+		return a.fallsBelowMinimum()
 	}
 	return a.is(inGraph)
 }

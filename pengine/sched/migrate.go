@@ -18,7 +18,8 @@ func (r *rsc) canMigrate(current *node) bool {
 }
 
 // impossibleMigrations returns the IDs of the resources whose migration the finished graph can
-// neither complete nor replace with a stop and a start. There are two cases:
+// neither complete nor replace with a stop and a start. There are three cases:
+//   - A prerequisite restarts under a half-finished migration.
 //   - The orderings have canceled a half-finished migration. The graph then lacks the stop on the
 //     target.
 //   - A migration waits for itself, for example because it needs the start of a prerequisite that
@@ -33,11 +34,23 @@ func (s *scheduler) impossibleMigrations() []string {
 			continue
 		}
 		s.walk++
-		if a.rsc.MigrationTarget != nil && !a.is(inGraph) || s.hasGraphInput(a, a) {
+		if a.rsc.MigrationTarget != nil && (!a.is(inGraph) || a.rsc.losesPrerequisiteOn(a.node)) || s.hasGraphInput(a, a) {
 			ids = append(ids, a.rsc.ID)
 		}
 	}
 	return ids
+}
+
+// losesPrerequisiteOn reports whether a clone or bundle restarts that the resource needs in order to run on a node.
+func (r *rsc) losesPrerequisiteOn(n *node) bool {
+	for _, start := range r.findTask(taskStart, nil, false) {
+		if slices.ContainsFunc(start.before, func(in *orderingEdge) bool {
+			return in.rel.is(relFirstImpliesThen) && (in.action.restoresRoleFor(start) || in.action.restartsInReplicaFor(start, n))
+		}) {
+			return true
+		}
+	}
+	return r.parent != nil && r.parent.losesPrerequisiteOn(n)
 }
 
 // hasGraphInput reports whether an action is a direct or indirect input of action a in the finished

@@ -9,17 +9,8 @@ import "slices"
 // the transition leaves too few prerequisites in their role for a while, it requires the action, so
 // that the dependent resources stop first and start again afterward. It ignores all other actions.
 func (a *action) restartBelowMinimum() {
-	if a.minRunnable == 0 || !a.is(runnable) || a.isFutile() {
+	if a.minRunnable == 0 || !a.is(runnable) || a.isFutile() || !a.fallsBelowMinimum() {
 		return
-	}
-	prerequisites, task, falls := a.fallsBelowMinimum()
-	if !falls {
-		return
-	}
-	if task == taskDemote {
-		for _, r := range prerequisites {
-			r.promoteAfterRestart()
-		}
 	}
 	a.delayMigrations()
 	if a.is(optional) {
@@ -27,9 +18,10 @@ func (a *action) restartBelowMinimum() {
 	}
 }
 
-// fallsBelowMinimum reports whether too few prerequisites of such a pseudo action keep their role. It also
-// returns the prerequisites, and the task that ends the role.
-func (a *action) fallsBelowMinimum() (prerequisites []*rsc, task string, falls bool) {
+// fallsBelowMinimum reports whether too few prerequisites of such a pseudo action keep their role.
+func (a *action) fallsBelowMinimum() bool {
+	var prerequisites []*rsc
+	var task string
 	keeping, ending := 0, false
 	for _, in := range a.before {
 		r := in.action.rsc
@@ -42,7 +34,7 @@ func (a *action) fallsBelowMinimum() (prerequisites []*rsc, task string, falls b
 		case taskPromote, taskPromoted:
 			task = taskDemote
 		default:
-			return nil, "", false
+			return false
 		}
 		prerequisites = append(prerequisites, r)
 		ending = ending || r.losesRole(task)
@@ -50,7 +42,7 @@ func (a *action) fallsBelowMinimum() (prerequisites []*rsc, task string, falls b
 			keeping++
 		}
 	}
-	return prerequisites, task, ending && keeping < a.minRunnable
+	return ending && keeping < a.minRunnable
 }
 
 // delayMigrations makes the migrations of the resources that must start after an action wait for it

@@ -10,7 +10,7 @@ import (
 )
 
 // keepMemberRolesInOrder handles the demotion of a member of an ordered group. Later members must not
-// be promoted without it, so they are demoted first, and it is promoted again if they are.
+// be promoted without it, so they are demoted first, even if a member in between has no demotion.
 func (a *action) keepMemberRolesInOrder() {
 	if a.task != taskDemote || !a.rsc.isVariant(status.Primitive) || !a.interruptsResource() {
 		return
@@ -24,13 +24,11 @@ func (a *action) keepMemberRolesInOrder() {
 			continue
 		}
 		for _, demote := range m.findTask(taskDemote, a.node, true) {
+			order(demote, a, relOrdered)
 			if demote.is(optional|runnable) && m.Role == status.RolePromoted {
 				demote.clearFlagDueTo(optional, a)
 				demote.propagate()
 			}
-		}
-		if slices.ContainsFunc(m.findTask(taskPromote, a.node, true), (*action).belongsInGraph) {
-			a.rsc.promoteAfterRestart()
 		}
 	}
 }

@@ -94,27 +94,43 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
+// monitoredRole returns the role that the resource will have when its recurring operations run. An
+// unmanaged instance stays promoted, whatever role the scheduler wants for it.
+func (r *rsc) monitoredRole() status.Role {
+	if r.Role == status.RolePromoted && !r.Is(status.Managed) && r.s.c.IsRunByQuorate() {
+		return r.Role
+	}
+	return r.NextRole
+}
+
 func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	if op.role == status.RoleStopped {
 		return
 	}
 	already := r.isRecurringOpActive(n, op.key, start)
-	match := r.NextRole == op.role
+	s, role := r.s, r.monitoredRole()
+	match := role == op.role
 	if op.role == status.RoleUnknown {
-		match = r.NextRole != status.RolePromoted
+		match = role != status.RolePromoted
 	}
 	if !match {
 		if already {
 			r.cancelForRole(n, op)
+		} else if s.c.IsRunByQuorate() {
+			// The operation would fail, so no ordering may start it again.
+			for _, old := range r.findExact(op.key, n) {
+				if old.task != taskCancel {
+					old.clear(runnable)
+				}
+			}
 		}
 		return
 	}
-	s := r.s
 	m := s.opAction(r, op.key, op.name, n, already)
 	if !start.is(runnable) || n == nil || !n.Online || n.Unclean {
 		m.clear(runnable)
 	}
-	if r.NextRole == status.RolePromoted {
+	if role == status.RolePromoted {
 		m.meta.set("op_target_rc", "8")
 	}
 	if n != nil && !r.Is(status.Managed) {

@@ -146,8 +146,7 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 	if len(firsts) == 0 && o.first != o.then {
 		_, task, interval, _ := graph.ParseOpKey(o.firstKey)
-		role := o.first.State(true)
-		if !(role == status.RoleStopped && task == taskStop) && !(role == status.RoleUnpromoted && task == taskDemote) {
+		if !o.first.hasNothingToEnd(task) {
 			firsts = []*action{s.opAction(o.first, o.first.opKey(task, interval), task, nil, true)}
 		}
 	}
@@ -168,6 +167,17 @@ func (s *scheduler) orderFirst(o *ordering) {
 			s.orderAfter(a, then, o)
 		}
 	}
+}
+
+// hasNothingToEnd reports whether a task is a stop or demotion that the resource does not need. An ordering
+// then gets no placeholder for it. A placeholder is unrunnable, so one for the demotion of a group's member
+// would keep everything from waiting for the demotions of the other members.
+func (r *rsc) hasNothingToEnd(task string) bool {
+	role := r.State(true)
+	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {
+		return role != status.RolePromoted
+	}
+	return role == status.RoleStopped && task == taskStop || role == status.RoleUnpromoted && task == taskDemote
 }
 
 func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
