@@ -60,6 +60,7 @@ func (s *scheduler) applyNodeCriteria() {
 			r.applyExclusive(n)
 		}
 	}
+	s.avoidCutOffNodes()
 }
 
 func (r *rsc) applyStickiness() {

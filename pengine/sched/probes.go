@@ -148,7 +148,7 @@ func (r *rsc) scheduleProbe(n *node, top *rsc) {
 	if r.s.canProbeAtOnce(n) {
 		a.set(beforeReconnect)
 	}
-	r.orderAfterUnfencing(n, a, relOrdered)
+	r.orderProbeAndUnfencing(n, a)
 	if !r.activeOn(n) {
 		a.meta.set("op_target_rc", "7")
 	} else if r.Role == status.RolePromoted {
