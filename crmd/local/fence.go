@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // ErrFenced is the exit error of a controller that has learned that its own node was fenced.
@@ -211,9 +212,19 @@ const straysWhy = "the stack was restarted under running services, which are not
 // resets the machine if resources from before the fencing are still running. Without the reset,
 // those resources could write to the disks again, because unfencing comes before probing.
 func (l *Node) OnCutOff() {
-	if l.hasStrays() {
+	if l.hasStrays() && l.usesUnfencing() {
 		l.resetAfterFencing(straysWhy)
 	}
+}
+
+// usesUnfencing reports whether the configuration lets anyone unfence this node. If it no longer does, the node
+// counts as cut off forever, even after a reboot.
+func (l *Node) usesUnfencing() bool {
+	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
+		return true
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	return err != nil || c.EnableUnfencing
 }
 
 // OnFenceHistory calls [Node.OnCutOff] if a fencing history suggests that this node was
