@@ -30,6 +30,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.states.syncNodeStates()
 	d.states.restoreRemoteStates()
 	d.joins.rejoinAll()
+	d.joins.recoverErasedHistories(diffs) // This covers the members that have not been admitted yet.
 }
 
 // CIBChanged handles one change of the CIB.
@@ -45,6 +46,7 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 	}
 	d.transitions.onStatusChanged(diffs)
 	d.states.noteMigrations(diffs)
+	d.joins.recoverErasedHistories(diffs)
 	if !s.Routine {
 		d.states.markDirty()
 	}

@@ -42,9 +42,9 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 // staleResource returns the ID of a resource that makes an unfencing action unsafe, or "" if there
 // is none. Such a resource is still active on the target. Unfencing would reconnect it to disks
 // that another node may have used in the meantime. The scheduler stops the resource first, unless
-// the resource is unmanaged.
+// the resource is unmanaged. A resource whose history was erased counts as active until it is probed.
 func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
-	if !f.Runs(a.OnNodeUUID) {
+	if !wasCutOff && !f.Runs(a.OnNodeUUID) {
 		return ""
 	}
 	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
@@ -55,8 +55,8 @@ func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
 	for todo := slices.Clone(c.Resources); len(todo) > 0; todo = todo[1:] {
 		r := todo[0]
 		todo = append(todo, r.Children...)
-		if r.Variant == status.Primitive && r.Is(status.NeedsUnfencing) && slices.Contains(r.ActiveOn, n) &&
-			(wasCutOff || len(r.ActiveOn) > 1) {
+		active := slices.Contains(r.ActiveOn, n) || n != nil && slices.Contains(n.Unprobed, r.PrintableID())
+		if r.Variant == status.Primitive && r.Is(status.NeedsUnfencing) && active && (wasCutOff || len(r.ActiveOn) > 1) {
 			return r.ID
 		}
 	}

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// The simulation's checker fails these tests if a node regains its disks under a resource that also runs elsewhere.
+
+// isolatedHolder returns a cluster and a member that has just been isolated. The member keeps running r0.
+func isolatedHolder(t *testing.T) (*cluster, *simNode) {
+	t.Helper()
+	c := diskCluster(t, 3, "freeze")
+	n := c.nodes[(c.dc().i+1)%3]
+	c.prefer(n)
+	c.split(map[int]int{n.i: 1})
+	return c, n
+}
+
+// returnedHolder returns a cluster and a member that has rejoined after it was cut off. The member still runs r0,
+// which the cluster may not stop because of the given meta-attribute.
+func returnedHolder(t *testing.T, meta string) (*cluster, *simNode) {
+	t.Helper()
+	c, n := isolatedHolder(t)
+	c.runFor(20 * time.Second)
+	c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" `+meta+`/></meta_attributes></primitive>`)
+	c.runFor(time.Second)
+	c.fenceRuns = nil
+	c.heal()
+	c.runFor(20 * time.Second)
+	return c, n
+}
+
+var waysToBlock = map[string]string{
+	"unmanaged":       `name="is-managed" value="false"`,
+	"multiple-active": `name="multiple-active" value="block"`,
+}
+
+func TestRefreshDoesNotUnfenceARunningService(t *testing.T) {
+	for name, meta := range waysToBlock {
+		t.Run(name, func(t *testing.T) {
+			c, n := returnedHolder(t, meta)
+			c.startRefresh("")
+			c.runFor(time.Minute)
+			c.wantRuns(n, "")
+
+			delete(n.lrm.active, "r0") // The administrator stops the service.
+			c.startRefresh("")
+			c.runFor(time.Minute)
+			c.wantRuns(n, "fence on by itself")
+		})
+	}
+}
+
+func TestResourcesDoNotStopForANodeThatCannotBeUnfenced(t *testing.T) {
+	for name, meta := range waysToBlock {
+		t.Run(name, func(t *testing.T) {
+			c, n := returnedHolder(t, meta)
+			c.modify("constraints", `<rsc_location id="r1-at" rsc="r1" node="`+n.name+`" score="1000"/>`)
+			c.runFor(time.Minute)
+			if c.runningOn("r1") == "" || c.runningOn("r2") == "" {
+				c.fatalf("r1 runs on %q and r2 on %q", c.runningOn("r1"), c.runningOn("r2"))
+			}
+			host := c.runningOn("r1")
+			c.modify("constraints", `<rsc_location id="r1-off" rsc="r1" node="`+host+`" score="-INFINITY"/>`)
+			c.waitFor("r1 on the third node", 5*time.Second, func() bool { return c.runningOn("r1") != "" && c.runningOn("r1") != host })
+		})
+	}
+}
+
+// The node returns before the DC's record of its fencing has reached the CIB.
+func TestLateErasureDoesNotHideARunningService(t *testing.T) {
+	c := diskCluster(t, 3, "freeze")
+	d := c.dc()
+	n := c.nodes[(d.i+1)%3]
+	c.killCRM(n.i, 100*time.Millisecond) // The DC keeps its role, because its controller is older.
+	c.runFor(10 * time.Second)
+	c.prefer(n)
+	c.fenceAnswerDelay = 100 * time.Millisecond
+	c.split(map[int]int{n.i: 1})
+	c.setClusterOption("batch-limit", "50") // The majority's CIB wins the merge.
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[n.name] > 0 })
+	c.fenceAnswerDelay, c.writeTakes[d.name] = 0, 3*time.Second
+	c.runFor(200 * time.Millisecond)
+	c.fenceRuns = nil
+	c.heal()
+	c.waitFor("the unfencing", time.Minute, func() bool { return c.unfencings(n) > 0 })
+	if n.lrm.active["r0"] {
+		c.fatalf("%s is being unfenced while it runs r0", n.name)
+	}
+	c.awaitRecovery(time.Minute)
+}
+
+func TestCutOffEndsWhenStorageFencingIsRemoved(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	n := c.nodes[(c.dc().i+1)%3]
+	c.prefer(n)
+	c.crash(n.i)
+	c.runFor(20 * time.Second)
+	c.dc().write(0, func(o *simNode) (cib.Version, error) {
+		return o.apply(cib.Request{Op: cib.OpReplace, XPath: "//primitive[@id='fence']", Data: []byte(`<primitive id="fence" class="stonith" type="fence_sim"/>`)})
+	})
+	c.runFor(5 * time.Second)
+	c.boot(n.i)
+	c.runFor(time.Minute)
+	if c.runningOn("r0") != n.name {
+		c.fatalf("r0 runs on %q", c.runningOn("r0"))
+	}
+	n.restartExecutorInOrder()
+	c.killCRM(n.i, 100*time.Millisecond)
+	c.runFor(time.Minute)
+	if c.resets > 0 {
+		c.fatalf("%s has reset itself", n.name)
+	}
+}
