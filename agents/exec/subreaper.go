@@ -20,9 +20,12 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A subreaper can outlive an upgrade, so its name, its arguments and killSignal must not change.
+// A subreaper can outlive an upgrade, so its name, its variables and killSignal must not change.
 const (
 	subreaperName = "quorate-reaper"
+	// These variables name the operation. It must not appear on the command line, where an agent's
+	// "pkill -f" would mistake a resource that is named after its daemon for that daemon.
+	resourceVariable, actionVariable = "QUORATE_RESOURCE=", "QUORATE_ACTION="
 	// cancelSignal makes a subreaper cancel its run.
 	cancelSignal = syscall.SIGTERM
 	// killSignal makes a subreaper kill all of its descendants.
@@ -105,9 +108,10 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 	}
 	ours, theirs := os.NewFile(uintptr(fds[0]), "subreaper"), os.NewFile(uintptr(fds[1]), "caller")
 	defer theirs.Close()
+	env := []string{cfg.Mark, resourceVariable + cfg.Resource, actionVariable + cfg.Action, "GOMAXPROCS=1"}
 	// This path names the running executable even after an upgrade has replaced its file.
-	p, err := os.StartProcess("/proc/self/exe", []string{subreaperName, cfg.Resource, cfg.Action}, &os.ProcAttr{
-		Dir: "/", Env: []string{cfg.Mark, "GOMAXPROCS=1"}, Files: []*os.File{null, null, null, theirs},
+	p, err := os.StartProcess("/proc/self/exe", []string{subreaperName}, &os.ProcAttr{
+		Dir: "/", Env: env, Files: []*os.File{null, null, null, theirs},
 		Sys: &syscall.SysProcAttr{Setsid: true},
 	})
 	if err != nil {
@@ -227,18 +231,30 @@ func KillDescendants(subreaper agents.Process) { sendSignal(subreaper, killSigna
 // FindSubreapers calls found for each subreaper that has the marker and belongs to this user.
 func FindSubreapers(mark string, found func(p agents.Process, resource, action string)) {
 	var accepted [][]string
-	processes := FindMarked(mark, func(args, _ []string) bool {
-		ok := len(args) == 3 && args[0] == subreaperName
+	processes := FindMarked(mark, func(args, env []string) bool {
+		ok := isSubreaper(args)
 		if ok {
-			accepted = append(accepted, args)
+			accepted = append(accepted, env)
 		}
 		return ok
 	})
 	for i, p := range processes {
 		if IsOwn(p) {
-			found(p, accepted[i][1], accepted[i][2])
+			found(p, valueIn(accepted[i], resourceVariable), valueIn(accepted[i], actionVariable))
 		}
 	}
+}
+
+func isSubreaper(args []string) bool { return len(args) == 1 && args[0] == subreaperName }
+
+// valueIn returns the rest of the environment entry that has the given prefix, or "".
+func valueIn(env []string, prefix string) string {
+	for _, entry := range env {
+		if value, ok := strings.CutPrefix(entry, prefix); ok {
+			return value
+		}
+	}
+	return ""
 }
 
 // IsOwn reports whether a process has the same real user as this one. Any user can give a process

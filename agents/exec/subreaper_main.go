@@ -25,7 +25,7 @@ var canServe atomic.Bool
 // ServeSubreaper does not return if this process was started as a subreaper. A program must call it
 // at the start of main, or [Runner.Run] ignores the Subreaper field of its commands.
 func ServeSubreaper() {
-	if len(os.Args) == 3 && os.Args[0] == subreaperName {
+	if isSubreaper(os.Args) {
 		syscall.Exit(subreaperMain())
 	}
 	canServe.Store(true)
