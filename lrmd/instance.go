@@ -42,8 +42,20 @@ func (i Instance) Apply(op Op) Op {
 
 // Instances records what may be active on a node, by resource name. Unlike the operation
 // history, it cannot be erased by a user. Only a result that shows a resource as stopped
-// removes that resource.
+// removes that resource, and only a probe with [ReleasedParam] disregards it.
 type Instances map[string]Instance
+
+// ReleasedParam is the meta-attribute with which the controller marks the probe of a new resource whose name
+// an earlier resource had. The recorded instance belongs to that resource, which the cluster has released.
+const ReleasedParam = "CRM_meta_released"
+
+// For returns the instance that an operation concerns, or the zero instance.
+func (m Instances) For(op Op) Instance {
+	if op.Action == "monitor" && op.Params[ReleasedParam] != "" {
+		return Instance{}
+	}
+	return m[op.Resource]
+}
 
 // Observe updates the record with the result of an operation. A start counts as soon as it
 // is pending.
@@ -58,7 +70,7 @@ func (m Instances) Observe(res Result) {
 	case showsStopped(res):
 		delete(m, op.Resource)
 	default:
-		i := m[op.Resource]
+		i := m.For(op)
 		i.Resource = op.Resource
 		if i.Known() && (op.Action == "stop" && !res.Lost || op.Action == "monitor" && done) {
 			i.Failed = true

@@ -4,11 +4,14 @@
 package local
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -46,6 +49,19 @@ func (l *machine) released(active, erased []string) []string {
 		}
 	}
 	return list
+}
+
+// markIfNameIsReused marks the first probe of a resource that has the name of a released one. The executor
+// would otherwise find the released service, and the cluster would stop it.
+func (l *machine) markIfNameIsReused(op lrmd.Op) {
+	i := slices.Index(l.releasedIDs, op.Resource)
+	if i < 0 {
+		return
+	}
+	l.releasedIDs = slices.Delete(l.releasedIDs, i, i+1)
+	if op.Action == "monitor" && op.Interval == 0 {
+		op.Params[lrmd.ReleasedParam] = "true"
+	}
 }
 
 // shownAsActive returns the set of resources that the CIB shows as possibly active here.

@@ -52,6 +52,7 @@ func (l *machine) invoke(m *wire.Invoke) {
 			l.ack(m.Key, err.Error(), cib.Version{})
 			return
 		}
+		l.markIfNameIsReused(op)
 		l.invokeOp(op)
 	}
 }

@@ -42,6 +42,9 @@ type machine struct {
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.
 	refusals map[string]error
+	// releasedIDs lists the resources that the latest list of active resources omitted as released, and
+	// that have had no operation since.
+	releasedIDs []string
 	// repeatsEndBy is the time by which all repeated operations must have a result.
 	repeatsEndBy time.Duration
 	// The answers map holds the callbacks for requests to the executor. The writes map holds the
@@ -83,7 +86,10 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
 	}
-	l.history.Released = l.released
+	l.history.Released = func(active, erased []string) []string {
+		l.releasedIDs = l.released(active, erased)
+		return l.releasedIDs
+	}
 	return l
 }
 

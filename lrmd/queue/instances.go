@@ -38,22 +38,26 @@ func (s Saved) instances() lrmd.Instances {
 // Once a probe or stop has failed, later probe results are left unchanged. A cleanup can thus
 // release a resource whose software has really been removed.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
-	i := c.instances[res.Op.Resource]
-	unchecked := res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam
-	if res.Op.Action == "monitor" && unchecked && i.Known() && !i.Failed {
+	i := c.instances.For(res.Op)
+	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !i.Failed {
 		res.ExitReason = uncheckedReason + cmp.Or(res.ExitReason, res.ExitCode.Word())
 		res.ExitCode, res.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return res
 }
 
-// needsSecondProbe reports whether a probe has found nothing, but has not looked for the instance that
+// isUnchecked reports whether the scheduler reads a probe's result as "stopped", although the agent could not look.
+func isUnchecked(res lrmd.Result) bool {
+	return res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam
+}
+
+// needsSecondProbe reports whether a probe counts as "stopped", but has not looked for the instance that
 // is on record. That happens if the agent or the parameters changed before a refresh.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
-	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil || res.ExitCode != outcome.NotRunning {
+	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil || res.ExitCode != outcome.NotRunning && !isUnchecked(res) {
 		return false
 	}
-	i := c.instances[e.op.Resource]
+	i := c.instances.For(e.op)
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
 }
 

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// An administrator renames a resource or takes it out of the cluster, and later gives its name to another service.
+func TestNewResourceDoesNotStopTheReleasedServiceThatHadItsName(t *testing.T) {
+	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
+		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
+		n := c.nodes[0]
+		c.setClusterOption("maintenance-mode", "true")
+		c.deleteElement("prefer-r0")
+		c.deleteAndSettle("//primitive[@id='r0']")
+		c.startRefresh("r0")
+		c.runFor(5 * time.Second)
+		c.setClusterOption("maintenance-mode", "false")
+		if restart {
+			c.killCRM(n.i, 100*time.Millisecond)
+			n.restartExecutorInOrder()
+		}
+		c.runFor(30 * time.Second)
+		c.slow["r0 monitor"], c.failures["r0 monitor node1"] = time.Second, 7
+		c.modify("resources", `<primitive id="r0" class="ocf" provider="pacemaker" type="Dummy">`+
+			`<instance_attributes id="p"><nvpair id="p1" name="state" value="other"/></instance_attributes></primitive>`)
+		if op := c.awaitAgent(n, "r0", "monitor", 5*time.Second); op.Interval > 0 {
+			c.fatalf("the new resource was not probed")
+		}
+		delete(c.failures, "r0 monitor node1") // A probe with the earlier parameters would find its service.
+		c.check.stop("r0", n.name)             // The released service is not a copy of the new resource.
+		c.runFor(time.Minute)
+		if c.countLogged("node1 stopped r0") > 0 {
+			c.fatalf("the released service was stopped")
+		}
+	})
+}
