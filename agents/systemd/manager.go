@@ -93,12 +93,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.dropIns, _ = p["DropInPaths"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
-	// A clean stop of a service can leave processes too. Other units may leave helpers, as an NFS mount does.
-	typ := typesWithProcesses[filepath.Ext(name)]
-	if typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded" {
-		if err := conn.readSurvivors(ctx, name, typ, &u); err != nil {
-			return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
-		}
+	if err := conn.readSurvivors(ctx, name, &u); err != nil {
+		return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if u.active == "inactive" || u.active == "failed" {
 		if u.stoppingPart, err = conn.stoppingPart(ctx, partsOf(p)); err != nil {
@@ -124,7 +120,13 @@ func sparesChildren(killMode string) bool { return killMode == "process" || kill
 // readSurvivors fills in the fields of u that describe the processes of an inactive unit. systemd gives
 // up on processes that survive SIGKILL or that SendSIGKILL=no spares. The property TasksCurrent cannot
 // tell, because it needs task accounting.
-func (c *connection) readSurvivors(ctx context.Context, name, typ string, u *unit) error {
+func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) error {
+	// A clean stop of a service can leave processes too. Other units may leave helpers, as an NFS mount does.
+	typ := typesWithProcesses[filepath.Ext(name)]
+	mayHaveSome := typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded"
+	if !mayHaveSome {
+		return nil
+	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, typ)
 	u.killMode, _ = p["KillMode"].(string)
 	if group, _ := p["ControlGroup"].(string); err != nil || group == "" {

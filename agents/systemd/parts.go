@@ -21,8 +21,8 @@ func partsOf(properties map[string]any) []string {
 	return slices.Concat(parts, others)
 }
 
-// stoppingPart returns the name of a unit that is still stopping, or "". It searches the given parts
-// and their own parts.
+// stoppingPart returns the name of a unit that is still stopping or whose processes have survived its stop,
+// or "". It searches the given parts and their own parts.
 func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, error) {
 	if len(parts) == 0 {
 		return "", nil
@@ -35,14 +35,25 @@ func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, 
 		parts = append(parts, slices.DeleteFunc(partsOf(p), func(name string) bool { return slices.Contains(parts, name) })...)
 	}
 	states, err := c.ListUnitsByNamesContext(ctx, slices.Concat(parts, strings.Fields(managerUnits)))
-	return firstStopping(states), err
+	if name := firstStopping(states); name != "" || err != nil {
+		return name, err
+	}
+	for _, s := range slices.DeleteFunc(states, isManager) {
+		u := unit{load: s.LoadState, active: s.ActiveState}
+		if err := c.readSurvivors(ctx, s.Name, &u); err != nil || u.abandoned {
+			return s.Name, err
+		}
+	}
+	return "", nil
 }
+
+// isManager reports whether s describes one of the cluster's own units.
+func isManager(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
 
 // firstStopping returns the name of the first part that is stopping, or "". The list also has the states of
 // the cluster's own units. While one of those has a job, a stop job that has not begun does not count,
 // because that job may be waiting for the cluster to stop.
 func firstStopping(states []sd.UnitStatus) string {
-	isManager := func(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
 	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool { return isManager(s) && s.JobType != "" })
 	for _, s := range states {
 		if !isManager(s) && (s.ActiveState == "deactivating" || s.JobType == "stop" && !clusterStopping) {
