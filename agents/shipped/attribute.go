@@ -6,7 +6,6 @@ package shipped
 import (
 	"cmp"
 	"context"
-	osexec "os/exec"
 	"strings"
 
 	"github.com/quorate/quorate/agents"
@@ -55,7 +54,7 @@ func attributeStop(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func (c *Call) setStateAttribute(ctx context.Context, value string) agents.ExitCode {
-	if err := updateAttribute(ctx, "-n", c.parseAttributeParams().name, "-U", value); err != nil {
+	if _, err := c.attrdUpdater(ctx, "-n", c.parseAttributeParams().name, "-U", value); err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	return agents.OK
@@ -64,8 +63,8 @@ func (c *Call) setStateAttribute(ctx context.Context, value string) agents.ExitC
 func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	m := c.parseAttributeParams()
 	started, rc := c.stateFileExists(m.state)
-	out, _ := osexec.CommandContext(ctx, "attrd_updater", "-n", m.name, "-Q").Output() // fails if the attribute is not set
-	_, value, _ := strings.Cut(strings.TrimSuffix(string(out), "\"\n"), ` value="`)
+	out, _ := c.attrdUpdater(ctx, "-n", m.name, "-Q") // fails if the attribute is not set
+	_, value, _ := strings.Cut(strings.TrimSuffix(out, `"`), ` value="`)
 	switch {
 	case rc != agents.OK, started && value == m.active:
 		return rc

@@ -136,7 +136,7 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 // tryUpdateAttribute updates a transient node attribute. A failed update is only logged,
 // because the resource itself has not failed.
 func (c *Call) tryUpdateAttribute(ctx context.Context, args ...string) {
-	if err := updateAttribute(ctx, args...); err != nil {
+	if _, err := runAttrdUpdater(ctx, args...); err != nil {
 		c.log("%v", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	osexec "os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -87,18 +87,43 @@ func (s sensor) update(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		dampen := c.param("dampen", c.param("delay", s.dampen))
-		if err := updateAttribute(ctx, "-n", name, set, values[name], "-d", dampen); err != nil {
+		if _, err := c.attrdUpdater(ctx, "-n", name, set, values[name], "-d", dampen); err != nil {
 			return c.fail(agents.GenericError, "%s: %v", name, err)
 		}
 	}
 	return agents.OK
 }
 
-func updateAttribute(ctx context.Context, args ...string) error {
-	if out, err := osexec.CommandContext(ctx, "attrd_updater", args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("attrd_updater: %w: %s", err, strings.TrimSpace(string(out)))
+const (
+	// exitDisconnected is the exit code of attrd_updater if it cannot reach the CIB daemon.
+	exitDisconnected = 102
+	reconnectEvery   = 250 * time.Millisecond
+)
+
+// attrdUpdater runs attrd_updater and returns its output. If the CIB daemon is restarting, it waits for
+// up to half of the action's timeout, because the resource itself has not failed.
+func (c *Call) attrdUpdater(ctx context.Context, args ...string) (string, error) {
+	ms, _ := c.intParam("CRM_meta_timeout", 0)
+	for began := time.Now(); ; {
+		out, err := runAttrdUpdater(ctx, args...)
+		exit, ok := errors.AsType[*osexec.ExitError](err)
+		if !ok || exit.ExitCode() != exitDisconnected || time.Since(began) >= time.Duration(ms)*time.Millisecond/2 {
+			return out, err
+		}
+		select {
+		case <-time.After(reconnectEvery):
+		case <-ctx.Done():
+			return out, err
+		}
 	}
-	return nil
+}
+
+func runAttrdUpdater(ctx context.Context, args ...string) (string, error) {
+	out, err := runCommand(ctx, "attrd_updater", args...)
+	if err != nil {
+		return "", fmt.Errorf("attrd_updater: %w: %s", err, out)
+	}
+	return out, nil
 }
 
 // stateFileFunc returns a function that reads the state file's path from the given parameter.
