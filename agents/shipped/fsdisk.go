@@ -26,6 +26,9 @@ type disk struct {
 	// wasMounted is set if the resource has the disk mounted or claimed. Otherwise something else, such
 	// as a volume group, may be what keeps the device busy.
 	wasMounted bool
+	// refusing lists the mount namespaces in which the latest release found the disk's mount locked.
+	// The field stuck lists those of them in which the release before had found the same.
+	refusing, stuck []string
 }
 
 // findDisk returns the disk of a file system, or nil if it has none of its own. The file system need not
@@ -72,11 +75,18 @@ func (d *disk) release() (why string, err error) {
 	if d.tryExclusiveOpen() == nil {
 		return "", nil
 	}
+	var refusing []string
 	for _, v := range otherMountViews() {
 		if err := d.unmountIn(v); err != nil {
 			why = fmt.Sprintf("%s is still mounted in the namespace of process %s: %v", d.file, filepath.Base(v.proc), err)
+			if errors.Is(err, unix.EINVAL) {
+				refusing = append(refusing, v.ns)
+			}
 		}
 	}
+	// The first refusal may only mean that the mount has just disappeared.
+	d.stuck = slices.DeleteFunc(d.refusing, func(ns string) bool { return !slices.Contains(refusing, ns) })
+	d.refusing = refusing
 	if why == "" && d.wasMounted && errors.Is(d.tryExclusiveOpen(), unix.EBUSY) {
 		why = d.file + " is still in use, by a detached mount or in a mount namespace without processes"
 	}
@@ -115,7 +125,9 @@ func (d *disk) unmountIn(v mountView) error {
 	return nil
 }
 
-// users returns the processes that use a file on the disk, in any mount namespace and under any path.
+// users returns the processes that use a file on the disk, in any mount namespace and under any path. It
+// also returns the processes of the stuck namespaces. The kernel locks the mounts that a user namespace
+// has inherited, so they end only with the last process.
 func (d *disk) users() []int {
 	mounts := map[int]bool{}
 	for _, v := range otherMountViews() {
@@ -131,12 +143,13 @@ func (d *disk) users() []int {
 		return fmt.Sprintf("%d:%d", st.Dev_major, st.Dev_minor) == d.device || st.Mask&unix.STATX_MNT_ID != 0 && mounts[int(st.Mnt_id)]
 	}
 	spared := ancestors(os.Getpid())
+	stuck := slices.DeleteFunc(slices.Clone(d.stuck), func(ns string) bool { return ns == namespaceOf("/proc/1") })
 	var pids []int
 	for _, proc := range processDirs() {
 		pid, _ := strconv.Atoi(filepath.Base(proc))
 		links, _ := filepath.Glob(proc + "/fd/*")
 		links = append(links, proc+"/cwd", proc+"/root", proc+"/exe")
-		if pid > 1 && !spared[pid] && (slices.ContainsFunc(links, isOnDisk) || d.isMappedBy(proc)) {
+		if pid > 1 && !spared[pid] && (slices.Contains(stuck, namespaceOf(proc)) || slices.ContainsFunc(links, isOnDisk) || d.isMappedBy(proc)) {
 			pids = append(pids, pid)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 // A mountView is the mount table of a process in another mount namespace.
 type mountView struct {
 	proc   string // the directory of the process in /proc
+	ns     string // the identity of the namespace
 	mounts []mount
 }
 
@@ -24,6 +25,12 @@ type mountView struct {
 func processDirs() []string {
 	dirs, _ := filepath.Glob("/proc/[0-9]*") // The pattern is valid.
 	return dirs
+}
+
+// namespaceOf returns the identity of a process's mount namespace, or "" if the process has exited.
+func namespaceOf(proc string) string {
+	ns, _ := os.Readlink(filepath.Join(proc, "ns/mnt"))
+	return ns
 }
 
 // otherMountViews returns the distinct mount tables of the processes in other mount namespaces.
@@ -42,7 +49,7 @@ func otherMountViews() []mountView {
 		}
 		if list, err := readMountsOf(proc); err == nil { // Otherwise the process has exited.
 			seen[[2]string{ns, root}] = true
-			views = append(views, mountView{proc: proc, mounts: list})
+			views = append(views, mountView{proc: proc, ns: ns, mounts: list})
 		}
 	}
 	return views
