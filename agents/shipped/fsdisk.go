@@ -149,7 +149,8 @@ func (d *disk) users() []int {
 		pid, _ := strconv.Atoi(filepath.Base(proc))
 		links, _ := filepath.Glob(proc + "/fd/*")
 		links = append(links, proc+"/cwd", proc+"/root", proc+"/exe")
-		if pid > 1 && !spared[pid] && (slices.Contains(stuck, namespaceOf(proc)) || slices.ContainsFunc(links, isOnDisk) || d.isMappedBy(proc)) {
+		isStuck := slices.Contains(stuck, namespaceOf(proc))
+		if pid > 1 && !spared[pid] && (isStuck || slices.ContainsFunc(links, isOnDisk) || d.isMappedBy(proc)) {
 			pids = append(pids, pid)
 		}
 	}
