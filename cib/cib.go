@@ -80,6 +80,7 @@ type Request struct {
 	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon
 	// as a majority of the replicas have applied it in memory. An [OpSync] with HeldOnly does not wait
 	// for absent replicas either: it fails with CodeOld if this node's copy may lack their writes.
+	// If its Data is <ring seq="N"/>, it also fails until the daemon has seen the ring with that number.
 	HeldOnly bool
 }
 

@@ -5,14 +5,20 @@ package replica
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
 )
 
 // outdatedTicks is how many ticks a possibly outdated replica waits for the other replicas to join.
 // After that, its waiting configuration writes fail with an error that says they may be lost.
 const outdatedTicks = 20
+
+// ringStep is the least amount by which a ring's sequence number exceeds those of its members' previous
+// rings. After a larger step, the other members may have been in a ring without this node.
+const ringStep = 4
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
 type freshness struct {
@@ -29,7 +35,9 @@ type freshness struct {
 	// The companions field lists the nodes that are not known to have left this node's ring since
 	// [Core.checkCompanions] last ran.
 	companions []messaging.NodeID
-	waited     int // ticks for which a write has waited for the other replicas
+	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
+	afterGap   bool   // there may have been another ring between that ring and this node's previous one
+	waited     int    // ticks for which a write has waited for the other replicas
 }
 
 // enterRing records the ID of the latest ring. Only the nodes in the group are known to have stayed with
@@ -48,11 +56,25 @@ func (c *Core) checkCompanions() {
 	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
 		return // the quorum view of the group's ring has yet to arrive
 	}
+	if c.ring.Seq != c.fresh.checkedIn {
+		c.fresh.checkedIn, c.fresh.afterGap = c.ring.Seq, c.ring.Seq > c.fresh.checkedIn+ringStep
+		c.doubtCompanions()
+	}
 	stayed := countIn(c.ring.Members, c.fresh.companions)
 	if stayed < len(c.ring.Members) && 2*stayed < len(c.ring.Nodes) {
 		c.fresh.hadAllWrites = false
 	}
 	c.fresh.companions = slices.Clone(c.ring.Members)
+}
+
+// doubtCompanions drops the companions that may have been in another ring before the present one. The group
+// reports only the departure of nodes that have a replica. Any other node is known to have stayed only if
+// the ring numbers leave no room for another ring.
+func (c *Core) doubtCompanions() {
+	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
+		present := nodesOf(c.members)
+		c.fresh.companions = slices.DeleteFunc(c.fresh.companions, func(n messaging.NodeID) bool { return !slices.Contains(present, n) })
+	}
 }
 
 // noteNodesDown handles the members that have left the group together with their nodes.
@@ -61,6 +83,7 @@ func (c *Core) noteNodesDown(left []messaging.MemberChange) {
 		if l.Reason == messaging.ReasonNodeDown {
 			c.fresh.upToDate = false
 			c.fresh.companions = slices.DeleteFunc(c.fresh.companions, func(n messaging.NodeID) bool { return n == l.Member.Node })
+			c.doubtCompanions() // the quorum view may have come first and counted the member
 		}
 	}
 	c.checkCompanions()
@@ -98,8 +121,22 @@ func (c *Core) checkOutdatedTimeout() {
 // writes. Such a request cannot wait for the other replicas as a durable one does, because a
 // controller's other writes are queued behind it. Only the origin calls checkSync.
 func (c *Core) checkSync(m *message) error {
-	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() || c.fresh.hadAllWrites {
+	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
+		return nil
+	}
+	// The quorum view comes from a stream of its own. Until it arrives, the flag describes an earlier ring.
+	if c.fresh.hadAllWrites && c.fresh.checkedIn >= max(c.ringID.Seq, askedRing(m.Req.Data)) {
 		return nil
 	}
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
+}
+
+// askedRing returns the sequence number of the ring that a cib_sync request names, or 0.
+func askedRing(data []byte) uint64 {
+	ring, err := document.Parse(data)
+	if err != nil {
+		return 0
+	}
+	seq, _ := strconv.ParseUint(document.Get(ring, "seq"), 10, 64) // a missing number names no ring
+	return seq
 }

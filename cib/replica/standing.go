@@ -72,7 +72,8 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
 	// Members that have synchronized share one document, so one member's knowledge holds for all.
-	if c.ring != nil && c.ring.Quorate && (c.standingOf(c.self) > standingWeak || report.Current && report.Seq == c.ring.Seq) {
+	// A report from an earlier ring proves nothing, because the group may be about to end.
+	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.standingOf(c.self) > standingWeak || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
 	if now := c.standingOf(c.self); now != own {

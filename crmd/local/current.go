@@ -4,6 +4,7 @@
 package local
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -52,7 +53,8 @@ func (l *Node) checkCIB() {
 			c.settled, c.delay = false, 0
 		}
 		c.token, c.ring = l.NextToken(), l.Quorum.Ring
-		l.Emit(step.Write{Token: c.token, Req: cib.Request{Op: cib.OpSync, Client: "crmd"}})
+		ring := fmt.Appendf(nil, `<ring seq="%d"/>`, c.ring.Seq) // The CIB daemon may not know of this ring yet.
+		l.Emit(step.Write{Token: c.token, Req: cib.Request{Op: cib.OpSync, Client: "crmd", Data: ring}})
 	}
 	l.CIBCheck.Pending = !c.settled || c.ring != l.Quorum.Ring || c.passed && l.mayLackWrites()
 }
