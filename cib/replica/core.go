@@ -31,6 +31,9 @@ type Core struct {
 	grants  grants
 	doubts  doubts
 	record  record
+	// The section field identifies the status section. Each process starts with a new, empty section, and
+	// a synchronization gives all members the identity of the chosen one. Older releases have none.
+	section string
 
 	supported  protocol.Range // protocol versions that this replica supports
 	negotiated negotiation    // protocol version agreed at the latest synchronization
@@ -114,6 +117,7 @@ type storage struct {
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
 	savedSection  []byte       // the status section of that snapshot, even if it is too outdated to resume from
+	savedFrom     string       // the identity of that section
 	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket

@@ -84,7 +84,7 @@ func configDigest(root *etree.Element) string {
 // adoptRecord adopts the replication record of the document that the synchronization
 // chose.
 func (c *Core) adoptRecord(ch choice) {
-	c.presentVoters = nil
+	c.presentVoters, c.section = nil, ""
 	if !c.hasTerms() {
 		// This group uses an older protocol without election terms. Drop the stored term,
 		// because it would soon be out of date.
@@ -104,7 +104,7 @@ func (c *Core) adoptRecord(ch choice) {
 	// Adopt the lostQuorum flag together with the status section, because a loss of quorum may have
 	// made that section outdated.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
-	c.record = merged
+	c.record, c.section = merged, c.sync.states[ch.status].Section
 }
 
 // reconcileStatus adds the other members' ticket revocations and node attributes to the status

@@ -127,6 +127,8 @@ type statement struct {
 	Resumed   bool        `codec:"rs,omitempty"`
 	ResumedAt cib.Version `codec:"rv"`
 	Own       *ownAttrs   `codec:"ow,omitempty"`
+	// Section is the identity of the status section that the member offers.
+	Section string `codec:"sc,omitempty"`
 }
 
 // part is one chunk of the configuration or the status that is sent in a synchronization.

@@ -34,6 +34,9 @@ type ownAttrs struct {
 	// Saved is set if State comes from the snapshot of the member's previous process. It may then be
 	// older than the running members' copy, so it is used only if the cluster has lost the node's attributes.
 	Saved bool `codec:"s,omitempty"`
+	// SavedFrom is the identity of the snapshot's status section. Any other section lacks the node's
+	// attributes, even if the cluster has already written to the node's entry in it.
+	SavedFrom string `codec:"f,omitempty"`
 }
 
 // isSetByCluster reports whether an attribute is one that the cluster sets on a node, such as
@@ -119,7 +122,7 @@ func (c *Core) ownAttrs() *ownAttrs {
 	state := nodeState(c.root, c.node)
 	if c.savedSection != nil {
 		state = savedState(c.savedSection, c.node)
-		own.Saved = state != nil
+		own.Saved, own.SavedFrom = state != nil, c.savedFrom
 	}
 	if state != nil {
 		bare := document.New("node_state", "id", document.ID(state), "uname", document.Get(state, "uname"))
@@ -177,8 +180,11 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 			continue // the member has no node state
 		}
 		state := nodeState(root, m.Node)
-		if st.Own.Saved && isOnRecord(state) {
+		if st.Own.Saved && st.Own.SavedFrom == source.Section && isOnRecord(state) {
 			continue
+		}
+		if st.Own.Saved {
+			dropKnownAttrs(own, state)
 		}
 		if state == nil {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
@@ -187,6 +193,18 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), st.Own.Had) || changed
 	}
 	return changed
+}
+
+// dropKnownAttrs removes from a saved node_state element the attributes that the present element has,
+// because the present values are newer.
+func dropKnownAttrs(saved, present *etree.Element) {
+	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
+		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {
+			if old := document.ChildWith(set, "nvpair", "name", document.Get(nv, "name")); old != nil {
+				set.RemoveChild(old)
+			}
+		}
+	}
 }
 
 // mergeOwnAttrs copies the attributes that a node reported for itself into its node_state element.

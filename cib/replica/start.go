@@ -54,6 +54,7 @@ func Start(cfg Config) *Core {
 	c := New(root)
 	c.record, c.mark = rec, rec.mark()
 	c.seed, c.watchesRing = shortHash(cfg.Seed), true
+	c.section = c.seed
 	var saved savedStatus
 	switch {
 	case decode(cfg.Snapshot, &saved) != nil:
@@ -62,7 +63,7 @@ func Start(cfg Config) *Core {
 		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
 	default:
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
-		c.savedSection = saved.Status.XML
+		c.savedSection, c.savedFrom = saved.Status.XML, saved.Section
 	}
 	return c
 }
@@ -81,6 +82,7 @@ type savedStatus struct {
 	Nodes   []messaging.NodeID `codec:"n"` // the nodes in the group
 	Version cib.Version        `codec:"v"`
 	Status  statusPart         `codec:"s"`
+	Section string             `codec:"i,omitempty"` // the identity of the status section
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -92,6 +94,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Ring:    c.ringID,
 		Nodes:   nodesOf(c.members),
 		Version: operation.VersionOf(c.root),
+		Section: c.section,
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import "testing"
+
+// The only running cibd dies, and another node boots with an empty status section. That node becomes the
+// DC and writes to the first node's entry, for example to record the outage. The entry has still never
+// had the node's own attributes.
+func TestOwnAttributesSurviveWritesToNewStatusSection(t *testing.T) {
+	w := newPairWithTicket(t)
+	n, other := w.nodes[0], w.nodes[1]
+	w.setAttrOf(n, n, "master-db", "100")
+	w.setAttrOf(n, n, "changed", "1")
+	w.drain()
+	w.crash(other)
+	w.drain()
+	restart := w.killKeepingSnapshot(n)
+	w.start(other)
+	w.drain()
+	w.setAttrOf(other, n, "changed", "2")
+	w.drain()
+	restart()
+	if score, changed := attrOf(other, n, "master-db"), attrOf(other, n, "changed"); score != "100" || changed != "2" {
+		t.Errorf("the values are %q and %q, want 100 and 2", score, changed)
+	}
+}
