@@ -124,7 +124,7 @@ func (c *Core) dispatchToDC(ev step.Event) {
 
 func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
-	first := v.Root == nil
+	former, first := v.Root, v.Root == nil
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
 	c.warnIfNoFencing()
@@ -134,6 +134,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)
 	if !first {
+		c.node.KeepRemoteAttrs(former)
 		c.node.CIBReplaced()
 	}
 	if !first && c.dc != nil {

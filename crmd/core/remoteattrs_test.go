@@ -32,6 +32,7 @@ func TestRemoteNodeKeepsItsAttributesWhileItRunsResources(t *testing.T) {
 			c.runFor(10 * time.Second)
 			c.setClusterOption("maintenance-mode", "false")
 		},
+		"the status section is lost": func(c *cluster) { c.loseStatusSection() },
 		"the holder dies during a refresh": func(c *cluster) {
 			c.schedulerDelay = 500 * time.Millisecond
 			c.cleanUp(crmd.CleanupRequest{Node: "far"})

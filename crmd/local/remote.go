@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
@@ -53,6 +55,7 @@ type remote struct {
 	shown      bool           // the node's state has been written to the CIB
 	strays     []string       // resources that may be active although the last snapshot had no result for them
 	held       []lrmd.Result  // connection results that are held back until the node's state is in the CIB
+	lostAttrs  *etree.Element // see [Node.KeepRemoteAttrs]
 	waiting    []*wire.Invoke // actions that wait for the first snapshot
 }
 
@@ -82,7 +85,7 @@ func (l *Node) attach(name string, params map[string]string) *remote {
 }
 
 func (l *Node) setSilenceTimer(r *remote, silent time.Duration) {
-	r.live = false
+	r.live, r.lostAttrs = false, nil
 	limit := defaultSilenceLimit
 	if monitor, ok := l.monitorOf(r.name); ok {
 		limit = monitor.Timeout
