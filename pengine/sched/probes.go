@@ -88,7 +88,16 @@ func (p primitive) createProbe(n *node) bool {
 // isExcludedFromRemote reports whether n is a remote or guest node that cannot run this kind of resource.
 func (r *rsc) isExcludedFromRemote(n *node) bool {
 	return n.Remote &&
-		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil)
+		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil && !r.mayNestIn(n))
+}
+
+// mayNestIn reports whether r is the container of a bundle's replica and may run in the guest node n. Pacemaker
+// places such a container there without probing it, and so does the scheduler for a CIB that comes from Pacemaker.
+func (r *rsc) mayNestIn(n *node) bool {
+	if !r.allowsNesting() || n.Connection.InBundle() || !r.s.c.IsRunByQuorate() {
+		return false
+	}
+	return !n.Connection.Is(status.Removed) || r.isReportedBy(n)
 }
 
 // isDiscoverable reports whether a primitive may be probed on a node. The configuration decides that,
