@@ -85,7 +85,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	var u unit
 	var ok bool
 	if u.load, ok = p["LoadState"].(string); !ok {
-		return unit{}, fmt.Errorf("systemd: properties of %s: LoadState is missing", name)
+		return unit{}, fmt.Errorf("systemd: cannot read the state of %s: the reply has no LoadState property", name)
 	}
 	u.active, _ = p["ActiveState"].(string)
 	u.sub, _ = p["SubState"].(string)

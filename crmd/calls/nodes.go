@@ -34,7 +34,8 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 
 func (b *Book) checkOutsideRing(node string) error {
 	if n := b.Peers.ByName(node); n != nil && n.Ring {
-		return fmt.Errorf("%w: node %s is a member of the ring", crmd.ErrInvalid, node)
+		return fmt.Errorf("%w: cannot remove node %s while it is a member of the ring: stop the cluster on that node first",
+			crmd.ErrInvalid, node)
 	}
 	return nil
 }

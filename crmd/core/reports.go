@@ -86,7 +86,8 @@ func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
 	if confirmed {
-		v.Log(step.Warn, "treating a rebooted node as fenced: it ran no resources and was lost just as its fence device reported success",
+		v.Log(step.Warn, "treating a rebooted node as fenced because it ran no resources and left the cluster when its "+
+			"fence device reported success",
 			"node", n.Name)
 	}
 	return confirmed

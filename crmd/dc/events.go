@@ -73,7 +73,7 @@ func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
 // ControllerLost handles a node that is still in the ring, but whose controller was not
 // restarted within the grace period.
 func (d *Controller) ControllerLost(n *peer.Node) {
-	d.Log(step.Warn, "the controller of a node did not come back", "node", n.Name)
+	d.Log(step.Warn, "the controller of a node was not restarted within the grace period", "node", n.Name)
 	d.transitions.invalidate("controller of " + n.Name + " lost")
 }
 

@@ -166,7 +166,7 @@ func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 		delete(f.postponed, target)
 		return false
 	}
-	f.Log(step.Info, "postponing unfencing", "target", target, "why", why)
+	f.Log(step.Info, "postponing the unfencing of a node", "target", target, "why", why)
 	f.transitions.skipAction(a)
 	if lasting && f.postponed[target] != why {
 		f.postponed[target] = why

@@ -20,7 +20,7 @@ import (
 // executeAction executes one action of the graph.
 func (t *transitions) executeAction(r *run, a *graph.Action) {
 	if t.mustAwaitFencing(r, a) {
-		t.Log(step.Info, "an action waits for the fencing of its node", "key", a.OperationKey, "node", a.OnNode)
+		t.Log(step.Info, "postponing an action because its node is being fenced", "key", a.OperationKey, "node", a.OnNode)
 		t.confirm(a.ID, true, false, true)
 		return
 	}
@@ -58,7 +58,7 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 		}
 		t.invoke(a, key)
 	default:
-		t.Log(step.Info, "confirming a cluster event of the transition that requires no action",
+		t.Log(step.Info, "confirming a crm_event action without running it because it requires no work",
 			"operation", a.Operation, "node", a.OnNode)
 		t.confirm(a.ID, false, false, false)
 	}
@@ -104,7 +104,7 @@ func (t *transitions) fireShutdown(a *graph.Action) {
 		t.confirm(a.ID, false, false, false)
 		return
 	}
-	t.Log(step.Info, "node may shut down", "node", n.Name)
+	t.Log(step.Info, "allowing a node to shut down", "node", n.Name)
 	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: n.ID}})
 }
 
@@ -142,7 +142,8 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	if f != nil && t.mayBeQueued(r, f) {
 		// The transition engine has stopped waiting for the action, so the next transition
 		// has to wait for the result.
-		t.Log(step.Info, "still waiting for an action that was queued", "key", a.OperationKey, "node", a.OnNode)
+		t.Log(step.Info, "an action has reached its timeout but may have been queued on its node; "+
+			"continuing to wait for the result", "key", a.OperationKey, "node", a.OnNode)
 		f.timerResetAt, r.lost = t.Now.Mono, true
 		t.schedule(a.OperationKey + " was queued")
 		return

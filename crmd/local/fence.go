@@ -90,7 +90,8 @@ func (l *Node) runDelayed() {
 		}
 		switch {
 		case why != "":
-			l.Log(step.Warn, "fencing withdrawn", "target", run.Target, "device", run.Device, "why", why)
+			l.Log(step.Warn, "canceled a fencing action before running the fence device",
+				"target", run.Target, "device", run.Device, "why", why)
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
 		case l.Now.Mono < d.due:
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due)

@@ -193,10 +193,10 @@ func (l *machine) migratesToRemote(op lrmd.Op) bool {
 // what this node has just written to the CIB.
 func (l *machine) checkRecordIsShared() error {
 	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
-		return errors.New("this partition has no quorum, so nothing may become active on a remote node")
+		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")
 	}
 	if rival := l.UnfencedRival(); rival != "" {
-		return fmt.Errorf("%s has to be fenced before anything becomes active on a remote node", rival)
+		return fmt.Errorf("cannot activate resources on a remote node until %s has been fenced", rival)
 	}
 	return nil
 }

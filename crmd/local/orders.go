@@ -24,7 +24,7 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	if from != l.DC || l.joined == 0 || l.leaving || l.alone {
-		l.Log(step.Warn, "refused an action because this node does not take orders from its sender",
+		l.Log(step.Warn, "refused an action because this node does not currently accept the sender as its DC",
 			"key", m.Action.OperationKey, "from", from.Node)
 		// Answer at once, so that the sender does not have to wait for the action to time out.
 		l.ack(m.Key, "refused: this node has not joined the sender as its DC, or is leaving", cib.Version{})

@@ -79,7 +79,7 @@ var _ lrmd.Executor = (*Executor)(nil)
 // journal.
 func New(cfg Config) (*Executor, error) {
 	if cfg.Clock == nil || cfg.Log == nil || cfg.Dir == "" || cfg.Classes == nil {
-		return nil, errors.New("runner: classes, clock, logger and directory are required")
+		return nil, errors.New("runner: Config.Classes, Config.Clock, Config.Log and Config.Dir are required")
 	}
 	id := make([]byte, 8)
 	if _, err := rand.Read(id); err != nil {

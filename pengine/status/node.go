@@ -219,7 +219,7 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 		n.Connection.Set(Failed | StopIfFailed)
 	case n.IsRemote() && c.wasNeverUsed(n):
 		n.Unclean = false
-		c.warnf("not fencing %s: it was never connected, and nothing ever ran there", n.Name)
+		c.warnf("not fencing remote node %s, because it has never been connected and has never run a resource", n.Name)
 	case n.IsRemote() && n.RemoteAbsent && len(n.Running) == 0:
 		n.Unclean = false // the node shut down or was fenced, and has not been connected since
 	case n.IsRemote():
