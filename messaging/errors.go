@@ -9,8 +9,8 @@ import "errors"
 var (
 	// ErrClosed means that the bus or group was closed, or that the daemon has exited.
 	ErrClosed = errors.New("messaging: closed")
-	// ErrCutOff means that the reader was too slow and its queue overflowed. The reader
-	// must join again and resynchronize its state.
+	// ErrCutOff means that a client read its events too slowly, so that its queue overflowed. The
+	// client must join the group again and resynchronize its state.
 	ErrCutOff = errors.New("messaging: the client was disconnected because it reads too slowly")
 	// ErrTooBig means that a message is larger than MaxMessage.
 	ErrTooBig = errors.New("messaging: message too big")

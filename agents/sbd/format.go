@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// A disk has one sector for the header and two for each slot: one for the node's name and
-// one for its mailbox.
+// An SBD disk starts with a header sector. Each slot after it takes two sectors, one for the node's
+// name and one for its mailbox.
 const (
 	// MaxSlots is the number of slots on a newly formatted disk. It is also the maximum
 	// that the header can express.
@@ -63,12 +63,12 @@ func (m Message) String() string {
 	return messageNames[m]
 }
 
-// Pill reports whether the message is a poison pill, which makes the receiving node fence
-// itself.
+// The Pill method reports whether the message is a poison pill, which makes the receiving node
+// fence itself.
 func (m Message) Pill() bool { return m == Reset || m == Off || m == Crashdump }
 
-// Timeouts are stored on the disks in whole seconds, so that all nodes use the same
-// values.
+// Timeouts holds the SBD timeouts. They are stored on the disks, so that all nodes use the same
+// values. The disk format allows only whole seconds.
 type Timeouts struct {
 	Watchdog time.Duration // time from the last feeding of the watchdog to the reset
 	Allocate time.Duration // time to wait for a competing claim to a slot
@@ -227,9 +227,9 @@ func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Wri
 	return w
 }
 
-// A Reading is the result of reading one disk on behalf of one node. It contains the slots up
-// to and including that node's slot, or all slots if the node has none. If the caller responds
-// to a Reading with a write, the disk is not read again until the write has finished.
+// A Reading is the result of reading one disk to find one node's slot. It contains all slots up to
+// and including that one, or every slot if the node has none. If the caller responds to a Reading
+// with a write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

@@ -83,7 +83,7 @@ func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	}
 }
 
-func TestSBDTestMessageDetectsRunningWatcher(t *testing.T) {
+func TestSendingTestMessageRevealsWhetherWatcherRuns(t *testing.T) {
 	w := newSimCluster(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
@@ -119,7 +119,7 @@ func TestNodeIgnoresStalePoisonPillAfterDiskRecovery(t *testing.T) {
 	}
 }
 
-func TestCleanStartModeWaitsUntilPoisonPillIsCleared(t *testing.T) {
+func TestNodeInCleanStartModeWaitsUntilPillIsCleared(t *testing.T) {
 	w := newSimCluster(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -188,7 +188,7 @@ func FuzzVariables(f *testing.F) {
 	})
 }
 
-func TestRestartedWatcherIgnoresStalePoisonPillOnAReturningDisk(t *testing.T) {
+func TestRestartedWatcherIgnoresStalePillWhenDiskReturns(t *testing.T) {
 	w := newSimCluster(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// ErrPill is returned for a test message to a node that has been fenced. A test message
-// never overwrites a poison pill.
+// ErrPill means that a test message was not sent, because the node's mailbox holds a poison pill. A
+// test message never overwrites a poison pill.
 var ErrPill = errors.New("cannot send a test message, because the node has been fenced and its mailbox still holds the " +
 	"poison pill")
 
@@ -46,7 +46,8 @@ type delivery struct {
 	since, until time.Duration
 }
 
-// NewSender returns a Sender. Each Sender must be given a different random number.
+// NewSender returns a Sender for one message. The random number is stored with the message to
+// distinguish it from otherwise identical messages, so each Sender must be given a different one.
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {
@@ -138,8 +139,8 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	}
 	switch {
 	case done >= need:
-		// A Clear message waits for all reachable disks, not only for a majority. A poison
-		// pill left on any disk would block a node with SBD_STARTMODE=clean from starting.
+		// When clearing a mailbox, wait for all reachable disks, not only for a majority. With
+		// SBD_STARTMODE=clean, a poison pill left on a disk could keep the node from starting.
 		return s.message != Clear || reached == 0 || now >= s.began+limit, nil
 	case done+reached >= need && now < s.began+limit:
 		return false, nil

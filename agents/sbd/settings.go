@@ -120,7 +120,8 @@ func (v Variables) Settings(host string) (Settings, error) {
 	return s, errors.Join(errs...)
 }
 
-// Idle returns a warning for each configured variable that Quorate's SBD watcher ignores.
+// The Idle method returns a warning for each variable that is set but has no effect in Quorate's
+// SBD watcher.
 func (v Variables) Idle() (lines []string) {
 	for _, row := range [][2]string{
 		{"SBD_WATCHDOG_DEV", "use WATCHDOG_DEVICE"},

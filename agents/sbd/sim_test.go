@@ -164,8 +164,8 @@ func (n *node) io(disk int, effect, then func()) {
 	})
 }
 
-// send sends a message and checks the safety invariant: a node that was running when
-// fencing began must have been reset by the time fencing succeeds.
+// The send method sends an SBD message. If the message fences a running node, it also checks that
+// the node has been reset by the time the sender reports success.
 func (n *node) send(to *node, m Message, then func(error)) {
 	s := NewSender(n.settings, to.settings.Node, m, n.w.Rand().Uint64(), n.Now())
 	ran, incarnation := to.runs, len(to.ends)

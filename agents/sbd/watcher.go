@@ -15,10 +15,12 @@ const (
 	// Tick is the interval at which the caller polls a Watcher or Sender for its next
 	// action.
 	Tick = 250 * time.Millisecond
-	// senderGrace is extra time, added to msgwait, before a node clears a stale poison
-	// pill from its mailbox. The delay lets the sender read the pill back.
+	// senderGrace is how much longer than msgwait a node waits before it clears a stale poison pill
+	// from its mailbox. The extra time lets the sender see that the pill stayed for the whole of
+	// msgwait.
 	senderGrace = 2 * time.Second
-	// maxHealthAge is the maximum age of the cluster's evidence that a node is not being fenced.
+	// maxHealthAge is how old the cluster's confirmation that a node is not being fenced can be
+	// when the Watcher receives it.
 	maxHealthAge = 4 * time.Second
 )
 
@@ -55,14 +57,13 @@ type diskState struct {
 	staleSince time.Duration
 }
 
-// An Order is the action that a node must take.
+// An Order tells a node whether to feed its watchdog or to fence itself.
 type Order struct {
-	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
-	// resource may run on the node before the watchdog is first fed.
+	// The Feed field is the timeout to set when feeding the watchdog, or 0 if the watchdog must not
+	// be fed. No resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// The End field orders the machine to fence itself immediately. Its value is the action to take
-	// (reset, off or crashdump), and the Why field holds the reason. It is zero if the machine may
-	// keep running.
+	// If the End field is not zero, the node must fence itself immediately. The value is the action
+	// to take (reset, off or crashdump), and the Why field holds the reason.
 	End Message
 	Why string
 }
@@ -82,8 +83,8 @@ func (w *Watcher) Resume(t Timeouts) {
 	}
 }
 
-// Unchecked returns the devices on which the mailbox has not been seen empty since the node
-// started. A poison pill on such a disk may be left over from an earlier fencing.
+// The Unchecked method returns the devices on which the node has not seen its mailbox empty since
+// it started. A poison pill on such a disk may be left over from an earlier fencing.
 func (w *Watcher) Unchecked() []string {
 	var devices []string
 	for i, d := range w.disks {
@@ -95,8 +96,9 @@ func (w *Watcher) Unchecked() []string {
 }
 
 // SetUnchecked tells a resumed Watcher which disks may still hold a poison pill from an earlier
-// fencing. The list comes from the previous Watcher's [Watcher.Unchecked]. An outdated list is
-// safe, because a disk with a poison pill never allows the watchdog to be fed.
+// fencing. The list comes from the previous Watcher's [Watcher.Unchecked]. If the list is outdated,
+// a new pill may be mistaken for an old one. That is safe, because a disk with any pill does not
+// count toward feeding the watchdog.
 func (w *Watcher) SetUnchecked(devices []string) {
 	for i, path := range w.settings.Devices {
 		w.disks[i].seenEmpty = !slices.Contains(devices, path)
@@ -107,7 +109,7 @@ func (w *Watcher) SetUnchecked(devices []string) {
 // read.
 func (w *Watcher) Timeouts() Timeouts { return w.timeouts }
 
-// Pause returns how long to wait between two reads of a disk.
+// The Pause method returns how long to wait between two reads of a disk.
 func (w *Watcher) Pause() time.Duration {
 	return max(Tick, min(w.timeouts.Loop, w.timeouts.maxReadAge()/3))
 }
@@ -160,8 +162,9 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	return r.messageWrite(at, Clear, "", 0), nil
 }
 
-// releaseUnsafeSlot returns a write that frees this node's slot if the disk's msgwait is shorter than the one that
-// this node uses. Otherwise it returns nil. A sender could consider the node fenced before its watchdog fires.
+// releaseUnsafeSlot returns a write that frees this node's slot if the disk's msgwait is shorter
+// than this node's, and nil otherwise. If the node kept its slot on such a disk, a sender would
+// wait only for the shorter msgwait, and could consider the node fenced before its watchdog fires.
 func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 	if !w.started || at < 0 || r.Header.MsgWait >= w.timeouts.MsgWait {
 		return nil
@@ -189,10 +192,11 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 	return nil, errStale
 }
 
-// Order returns the action that the node must take now. The argument healthy is true if the cluster
-// has just confirmed that the node is not being fenced. A healthy node normally keeps running even
-// if it loses its disks. This exemption does not apply if msgwait is very short, because a fencing
-// could then begin after the confirmation and end before the watchdog fires.
+// The Order method returns the action that the node must take now. The argument healthy is true if
+// the cluster has just confirmed that the node is not being fenced. A healthy node normally keeps
+// running even if it loses its disks. But if msgwait is very short, it needs its disks like any
+// other node. Otherwise a sender could start after the confirmation and report success before the
+// watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0
@@ -215,14 +219,15 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 		w.lastFed = now
 		return Order{Feed: w.timeouts.Watchdog}
 	case now >= w.lastFed+w.timeouts.Watchdog-2*Tick:
-		// Take the action from SBD_TIMEOUT_ACTION just before the watchdog fires. The watchdog
-		// itself can only reset the node, even if a different action is configured.
+		// Take the action from SBD_TIMEOUT_ACTION just before the watchdog fires. Leaving it to the
+		// watchdog would always reset the node, whichever action is configured.
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end
 }
 
-// Faults returns an error that describes the problems with the disks, or nil.
+// The Faults method returns an error that describes the problems with the disks, or nil if there
+// are none.
 func (w *Watcher) Faults(now time.Duration) error {
 	faults := make([]error, len(w.disks))
 	for i, d := range w.disks {

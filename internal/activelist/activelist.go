@@ -11,8 +11,8 @@ import (
 // Attr is the attribute of an lrm element that holds the list.
 const Attr = "was_active"
 
-// An Entry describes an active resource well enough to stop it after it has been removed from the
-// configuration.
+// An Entry describes an active resource. It has enough detail to stop the resource even after the
+// resource has been removed from the configuration.
 type Entry struct {
 	ID                    string
 	Class, Provider, Type string

@@ -2,6 +2,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package activelist reads and writes a node's list of active resources in the CIB. The controller
-// writes the list whenever it deletes or replaces operation history. The scheduler uses it to find
-// the resources that may still run although their history is gone.
+// writes the list whenever it deletes or replaces operation history. From the list, the scheduler
+// learns which resources may still be running even though they have no history.
 package activelist

@@ -44,9 +44,9 @@ func keysOf(m map[[2]string][]string) func(yield func([2]string) bool) {
 
 func comparePairs(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 
-// callsBetweenFiles maps each pair {caller's file, callee's file} in a package to the names of the
-// called functions. It does not resolve types, so it ignores a method name that several types
-// share.
+// callsBetweenFiles finds the calls from one file of a package to another. The result maps {calling
+// file, called file} to the names of the called functions. Calls are matched by name only, so a
+// method name that several types share is ignored.
 func callsBetweenFiles(t *testing.T, dir string) map[[2]string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// newInstaller returns an empty image directory and a function that runs dist/install.sh on
-// it with a few fake programs.
+// newInstaller returns an empty directory and a function that runs dist/install.sh with that
+// directory as the destination. The programs to install are fakes.
 func newInstaller(t *testing.T) (image string, run func(mode string) string) {
 	t.Helper()
 	image, bin := t.TempDir(), t.TempDir()
@@ -50,8 +50,8 @@ func filesOf(t *testing.T, image string) []string {
 	return list
 }
 
-// "make uninstall" removes everything that "make install" installed, except the settings
-// and any files that another package has replaced since.
+// "make uninstall" removes what "make install" installed. It keeps the configuration files, and any
+// file that another package has since overwritten.
 func TestUninstallRemovesOnlyQuorateFiles(t *testing.T) {
 	image, run := newInstaller(t)
 	run("install")

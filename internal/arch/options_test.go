@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// optionUserDirs lists the directories that hold the code that acts on options.
-// Code elsewhere only displays or validates options.
+// optionUserDirs lists the directories whose code implements options. Code elsewhere only displays
+// or validates them.
 var optionUserDirs = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
 // TestOptionTableMatchesImplementation checks the table in cib/options against the code. Every

@@ -49,7 +49,7 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 
 // According to systemd.special(7), ordering after network-online.target has an effect
 // only if some unit also wants that target.
-func TestNetworkOnlineDependenciesAreComplete(t *testing.T) {
+func TestUnitsOrderedAfterNetworkOnlineAlsoWantIt(t *testing.T) {
 	waiting := 0
 	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
@@ -66,7 +66,7 @@ func TestNetworkOnlineDependenciesAreComplete(t *testing.T) {
 
 // According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
 // cannot be restarted while any of its processes remain.
-func TestUnitKillSettingsAllowRestart(t *testing.T) {
+func TestKillModeNeverPreventsRestartOfUnit(t *testing.T) {
 	for name, u := range parseUnits(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {
 			t.Errorf("%s has SendSIGKILL=no and KillMode=%v", name, u["KillMode"])
@@ -74,8 +74,8 @@ func TestUnitKillSettingsAllowRestart(t *testing.T) {
 	}
 }
 
-// No unit may use /run/quorate as its RuntimeDirectory. systemd would give that unit's user every
-// file in the directory, including the other daemons' sockets (see systemd.exec(5)).
+// No unit may use /run/quorate as its RuntimeDirectory. systemd would make that unit's user the
+// owner of every file in the directory, including the other daemons' sockets (see systemd.exec(5)).
 func TestNoUnitOwnsSocketDirectory(t *testing.T) {
 	for name, u := range parseUnits(t) {
 		if slices.Contains(u["RuntimeDirectory"], "quorate") {

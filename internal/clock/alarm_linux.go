@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// alarms implements a daemon's timers on a single timerfd, which the runtime polls like a
-// socket.
+// The alarms type implements a daemon's timers on a single timerfd, which the Go runtime polls like
+// a socket.
 //
 // Go's own timers are avoided because of their CPU cost. The network poller wakes up as
 // much as a millisecond after a timer is due, and the sysmon thread spins until then. That
@@ -41,7 +41,7 @@ type alarm struct {
 	index int           // index in the queue, or -1 if not queued
 }
 
-// never is a deadline that is later than that of any alarm.
+// The never constant is a deadline that is later than that of any alarm.
 const never = time.Duration(1<<63 - 1)
 
 // newAlarms creates the timerfd. It fails if the process has run out of file descriptors.

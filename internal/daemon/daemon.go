@@ -32,11 +32,11 @@ type Env struct {
 	Metrics *prometheus.Registry
 	Args    []string // command-line arguments after the flags
 	Clock   clock.Clock
-	// Ready tells systemd that the daemon is ready. Only the first call has an effect.
+	// The Ready function tells systemd that the daemon is ready. Only the first call has an effect.
 	Ready func()
-	// Stopping tells systemd what the daemon is still waiting for during shutdown.
+	// The Stopping function tells systemd what the daemon is still waiting for during shutdown.
 	// "systemctl status" displays that text. Each call also extends the stop timeout by
-	// [StopExtension], so call Stopping again before the extension runs out.
+	// [StopExtension], so call the function again before the extension runs out.
 	Stopping func(waitsFor string)
 
 	mu     sync.Mutex
@@ -89,8 +89,8 @@ type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
-// Final marks an error returned by a [Body] to mean that the daemon must stay stopped
-// until an administrator starts it. The exit code is then [ExitFinal].
+// The Final function wraps an error to prevent a restart. If a [Body] returns the wrapped error,
+// the daemon exits with [ExitFinal] and stays stopped until an administrator starts it.
 func Final(err error) error { return finalError{err} }
 
 // A process holds the inputs that Main gets from the operating system.

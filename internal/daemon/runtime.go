@@ -21,8 +21,8 @@ func LimitProcessors() {
 	}
 }
 
-// ballast counts toward the live heap, but uses no physical memory because it is never
-// touched.
+// The ballast is an allocation that makes the heap look larger, so that garbage is collected less
+// often. It uses no physical memory, because it is never touched.
 var ballast []byte
 
 // CollectRarely lets an extra 8 MiB of garbage accumulate between collections. Otherwise a

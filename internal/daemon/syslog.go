@@ -37,7 +37,7 @@ func newSyslog(socket, tag string) *Syslog {
 	return s
 }
 
-// Set sets the minimum level of the messages that are sent, and their syslog facility
+// The Set method configures the minimum level of the messages to send, and their syslog facility
 // number.
 func (s *Syslog) Set(lowest slog.Level, facility int) {
 	s.mu.Lock()

@@ -20,7 +20,7 @@ var (
 	manLink  = regexp.MustCompile(`<b>([\w.-]+)</b>\((\d)\)`)
 )
 
-// roffBlocks maps the roff requests that take no text to HTML.
+// roffBlocks holds the HTML for each roff request that takes no text.
 var roffBlocks = map[string]template.HTML{
 	".PP": "<p>", ".IP": `<p class="item">`, ".TP": `<p class="term">`, ".TQ": `<p class="term">`, ".br": "<br>",
 	".RS": `<div class="item">`, ".RE": "</div>", ".EX": "<pre>", ".EE": "</pre>", ".nf": "<pre>", ".fi": "</pre>",

@@ -21,7 +21,8 @@ func Keep(name string, fd uintptr) error {
 // Remove asks systemd to close the stored file descriptors with the given name.
 func Remove(name string) error { return notify("FDSTOREREMOVE=1\nFDNAME="+name, nil) }
 
-// notify sends a notification with optional file descriptors. The go-systemd library cannot send those.
+// notify sends a notification to systemd, optionally with file descriptors. It exists because the
+// go-systemd library cannot send file descriptors.
 func notify(state string, rights []byte) error {
 	path := os.Getenv("NOTIFY_SOCKET")
 	if path == "" {
@@ -35,9 +36,9 @@ func notify(state string, rights []byte) error {
 	return errors.Join(err, unix.Close(fd))
 }
 
-// Inherit returns the files that the previous process has stored, by name. They remain in the store.
-// Only the first call finds any. It must precede the start of any child process, which would
-// otherwise inherit the files too.
+// Inherit returns the files that the daemon's previous process stored, keyed by name. They also
+// remain in the store. Later calls return no files. Call Inherit before starting any child process,
+// because the child would otherwise inherit the files too.
 func Inherit() map[string]*os.File {
 	inheritMu.Lock()
 	defer inheritMu.Unlock()

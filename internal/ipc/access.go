@@ -43,9 +43,9 @@ const (
 // access level that it requires. Calls to methods that are not in the table are denied.
 type MethodTable map[string]Access
 
-// PingMethod is the method that the controller calls to check that a daemon is alive. No
-// daemon implements it, because even an error reply proves that the daemon is alive. The
-// server does not log these calls as denied.
+// PingMethod is the method that the controller calls to check that a daemon is alive. No daemon
+// needs to implement it, because an error reply is proof enough. The server rejects these calls
+// without logging them.
 const PingMethod = "/quorate.Ping/Ping"
 
 // A guard decides whether a caller may call a method. It looks up user and group IDs once
@@ -93,8 +93,8 @@ func (g *guard) check(ctx context.Context, method string) error {
 	return status.Errorf(codes.PermissionDenied, "ipc: uid %d may not call %s", cred.UID, method)
 }
 
-// Administers reports whether the caller in ctx has [AccessAdmin]. Use it in methods that
-// are open to other users but accept certain arguments only from administrators.
+// The Administers function reports whether the caller in ctx has [AccessAdmin]. Use it in methods
+// that are open to other users but accept certain arguments only from administrators.
 func (s *Server) Administers(ctx context.Context) bool {
 	cred, ok := PeerCred(ctx)
 	return ok && s.guard.permits(cred, AccessAdmin)

@@ -41,7 +41,7 @@ func CallerOf(ctx context.Context, named string) Caller {
 	case cred.UID == 0:
 		own = "root"
 	case known && cred.UID == daemons, cred.UID == uint32(os.Geteuid()):
-		own = UserName // also for an ordinary user who runs the daemons
+		own = UserName // whoever runs the daemons is treated as UserName
 	}
 	switch {
 	case own != "" && named != "":

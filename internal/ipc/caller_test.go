@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// calling returns the context of a request from a process with the given credentials.
+// The calling function returns the context of a request from a process with the given credentials.
 func calling(c Cred) context.Context {
 	return peer.NewContext(context.Background(), &peer.Peer{AuthInfo: authInfo{Cred: c}})
 }

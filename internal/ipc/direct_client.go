@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxDirect limits how many streams of one client get their own socket, because each
-// socket uses a file descriptor on both sides. Further streams share the gRPC connection.
+// maxDirect limits the number of a client's streams that get their own socket, because each socket
+// uses a file descriptor on both sides. Further streams share the gRPC connection.
 const maxDirect = 32
 
 // A DirectConn is a client connection that gives each bidirectional stream its own
@@ -42,7 +42,7 @@ func DialDirect(path string, options ...DialOption) (*DirectConn, error) {
 
 var errClosing = status.Error(codes.Canceled, "ipc: the client is closed")
 
-// shared returns the gRPC connection, creating it if necessary.
+// The shared method returns the gRPC connection, creating it if necessary.
 func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -200,8 +200,9 @@ func (s *DirectStream) SendContext(ctx context.Context, m any) error {
 	return io.EOF
 }
 
-// ExpectBurst announces that several messages are about to be sent. The first is then batched with
-// the others instead of being written at once. It is still sent if no other message follows.
+// ExpectBurst announces that several messages are about to be sent. The first of them is then
+// batched with the others instead of being written immediately. If no other message follows after
+// all, the first one is sent on its own.
 func (s *DirectStream) ExpectBurst() {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()

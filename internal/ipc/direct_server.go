@@ -153,7 +153,8 @@ func peek(c net.Conn) (byte, error) {
 	return b[0], u.SetReadDeadline(time.Time{})
 }
 
-// Method enter registers a direct connection, and the leave method unregisters it.
+// The enter method registers a direct connection. It fails if the server is shutting down or has
+// too many connections. The leave method unregisters the connection.
 func (s *Server) enter(c net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,8 +176,8 @@ func (s *Server) leave(c net.Conn) {
 	s.wg.Done()
 }
 
-// endDirect waits for the direct streams to end, for at most the grace period, and then
-// closes their connections.
+// endDirect waits for the direct streams to end. After the grace period, it closes the connections
+// of any that remain.
 func (s *Server) endDirect(grace time.Duration) {
 	s.mu.Lock()
 	s.ended = true

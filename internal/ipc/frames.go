@@ -46,10 +46,11 @@ const (
 	// maxPending limits the bytes that are queued while a write is in progress. The limit
 	// can be exceeded by one message.
 	maxPending = 1 << 20
-	// maxKept is the largest write buffer that is reused. It is larger than maxPending because
-	// append over-allocates, so a full buffer's capacity exceeds maxPending.
+	// maxKept is the capacity of the largest write buffer that is kept for reuse. It must be well
+	// above maxPending, because append allocates more capacity than the data needs.
 	maxKept = 3 * maxPending
-	// burst is the maximum gap between two messages that are batched into one write.
+	// The burst constant is the batching threshold. Messages that follow each other within this
+	// time are batched into one write.
 	burst = 20 * time.Microsecond
 )
 
@@ -77,8 +78,9 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed is a message with its own encoder and decoder. A direct stream accepts it in place of a
-// generated protobuf message. Both must produce the same wire format.
+// A Framed is a message that has its own encoder and decoder. A direct stream accepts it in place
+// of a generated protobuf message, so its encoding must be the same as that of the generated
+// message.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
 	// ParseFrame decodes b. The message may retain b.
@@ -177,8 +179,8 @@ func (f frameReader) next(m any) error {
 	return decodeFrame(kind, *buf, m)
 }
 
-// framed reads the body of a frame for a [Framed] message. The reader does not reuse the buffer, so
-// the message may keep it.
+// The framed method reads a frame's body into a buffer that the given message may keep. If the
+// message is a [Lender], it normally supplies that buffer itself.
 func (f frameReader) framed(m Framed, size int) ([]byte, error) {
 	if l, ok := m.(Lender); ok && size <= maxPrealloc {
 		b := l.FrameMemory(size)
@@ -261,7 +263,7 @@ type frameWriter struct {
 	err     error     // guarded by mu; the first write error
 }
 
-// A partial is a buffer that has been only partly written to the socket.
+// The partial type is a buffer that has been only partly written to the socket.
 type partial struct {
 	buf  []byte
 	done int
@@ -314,7 +316,8 @@ func (w *frameWriter) hasPending() bool {
 	return (w.partial != nil || len(w.pending) > 0) && w.err == nil
 }
 
-// written is called after each write. It records any error and keeps the buffer for reuse.
+// The written method is called after each write. It records any error and keeps the buffer for
+// reuse.
 func (w *frameWriter) written(b []byte, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -380,9 +383,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Record the time after the write instead of before it. The write can wake a high-priority
-		// reader that preempts this thread, and that delay would make a burst look like isolated
-		// messages.
+		// Record the time again after the write. The write can wake a high-priority reader that
+		// preempts this thread. If that delay counted as a gap between messages, a burst would not
+		// be recognized.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

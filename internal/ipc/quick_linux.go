@@ -26,8 +26,8 @@ type quickConn struct {
 	blocking bool // the current write waits until the socket has room
 }
 
-// short is the size limit, in bytes, for reads and writes that use a raw system call. A read is
-// assumed to be as long as the previous one.
+// The short constant is the size limit, in bytes, for reads and writes that use a raw system call.
+// The size of a read is not known in advance, so the size of the previous read is used instead.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.

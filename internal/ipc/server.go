@@ -183,10 +183,9 @@ func removeStale(path string) error {
 // maxSunPath is the longest path that fits in a sockaddr_un.
 const maxSunPath = len(unix.RawSockaddrUnix{}.Path) - 1
 
-// sockAddr returns a socket address for path. Under a node's own root directory, a path
-// can be too long for a socket address. For such a path, sockAddr opens the socket's
-// directory and returns an address under /proc/self/fd. The returned function closes the
-// directory.
+// sockAddr returns a socket address for path. The path can be too long for a socket address if the
+// node has its own root directory. In that case, sockAddr opens the socket's directory and returns
+// a shorter address under /proc/self/fd. The returned function closes the directory.
 func sockAddr(path string) (addr *net.UnixAddr, done func(), err error) {
 	if len(path) <= maxSunPath {
 		return &net.UnixAddr{Name: path, Net: "unix"}, func() {}, nil

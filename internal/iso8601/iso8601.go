@@ -29,20 +29,20 @@ func (d Duration) Milliseconds() int64 {
 	return int64(min(max((days*86400+float64(d.Clock()))*1000, -1<<60), 1<<60))
 }
 
-// Clock returns the hours, minutes and seconds of d as a total number of seconds, clamped
-// to ±(1<<50).
+// The Clock method returns the hours, minutes and seconds of d as a total number of seconds,
+// clamped to ±(1<<50).
 func (d Duration) Clock() int64 {
 	seconds := float64(d.Hours)*3600 + float64(d.Minutes)*60 + float64(d.Seconds)
 	return int64(min(max(seconds, -1<<50), 1<<50))
 }
 
-// Back returns the negated duration.
+// The Back method returns the negated duration.
 func (d Duration) Back() Duration {
 	return Duration{-d.Years, -d.Months, -d.Weeks, -d.Days, -d.Hours, -d.Minutes, -d.Seconds}
 }
 
-// AddTo returns t plus d. As in Pacemaker, adding years keeps the day of the year, so 1
-// July of a common year becomes 30 June in a leap year. If adding months yields a day
+// AddTo returns t plus d. As in Pacemaker, adding years keeps the day's number within the year, so
+// 1 July becomes 30 June if only the resulting year is a leap year. If adding months yields a day
 // that does not exist, the last day of that month is used.
 func (d Duration) AddTo(t time.Time) time.Time {
 	t = addMonths(addYears(t, d.Years), d.Months)

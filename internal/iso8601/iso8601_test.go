@@ -61,7 +61,7 @@ func TestAddingMonthsClampsToEndOfMonth(t *testing.T) {
 	}
 }
 
-func TestAddingYearsKeepsTheDayOfTheYear(t *testing.T) {
+func TestAddingYearsKeepsDayOfYear(t *testing.T) {
 	d := iso8601.Duration{Years: 30}
 	for _, c := range [][2]time.Time{
 		{time.Date(2026, 7, 1, 5, 0, 0, 0, time.UTC), time.Date(2056, 6, 30, 5, 0, 0, 0, time.UTC)},

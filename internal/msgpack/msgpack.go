@@ -49,9 +49,9 @@ func Decode(b []byte, v any) (err error) {
 // decoder takes more memory than most messages.
 var decoders [bits.UintSize]sync.Pool
 
-// handles caches the codec's configurations. A configuration includes an allocation limit, so there
-// is one for each power-of-two input size. They are cached because they accumulate type
-// information.
+// The handles array caches the codec's configurations, which are worth reusing because they
+// accumulate type information. Each configuration has an allocation limit that depends on the input
+// size, so there is one configuration for each power of two.
 var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
 
 // handleFor returns the handle for an input of the given size.

@@ -98,7 +98,7 @@ func TestAllocationIsProportionalToInput(t *testing.T) {
 }
 
 // Each input is a few bytes long but declares a huge length.
-func TestDeclaredLengthDoesNotCauseAllocation(t *testing.T) {
+func TestHugeDeclaredLengthAllocatesLittleMemory(t *testing.T) {
 	inputs := map[string]string{
 		"bytes":      "\x81\xa4Data\xc6\xff\xff\xff\xff",
 		"text":       "\x81\xa4Text\xdb\x7f\xff\xff\xff",

@@ -46,7 +46,7 @@ var exitCodes = map[ExitCode]struct{ word, text string }{
 	255:              {"unknown", "Error occurred"},
 }
 
-// Word returns the description used in operation lists, such as "not running".
+// The Word method returns the description used in operation lists, such as "not running".
 func (c ExitCode) Word() string {
 	if row, ok := exitCodes[c]; ok {
 		return row.word
@@ -65,7 +65,7 @@ func (c ExitCode) String() string {
 	return "Unknown exit status"
 }
 
-// Known returns c if it is a valid agent exit code, and [GenericError] otherwise.
+// The Known method returns c if it is a valid agent exit code, and [GenericError] otherwise.
 func (c ExitCode) Known() ExitCode {
 	if (c >= OK && c <= FailedPromoted) || c == Degraded || c == DegradedPromoted {
 		return c

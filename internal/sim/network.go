@@ -13,11 +13,12 @@ type Faults struct {
 	// MinDelay and MaxDelay are the range of the normal delay. Packets with different
 	// delays can overtake each other.
 	MinDelay, MaxDelay time.Duration
-	// Late is the probability that a packet gets an extra delay. LateBy is the maximum extra delay.
+	// The Late field is the probability that a packet gets an extra delay. LateBy is the maximum
+	// extra delay.
 	Late   float64
 	LateBy time.Duration
-	// Corrupt is the probability that a packet has bits flipped, is truncated or is
-	// extended.
+	// The Corrupt field is the probability that a packet is damaged: it has bits flipped, is
+	// truncated or gets extra bytes.
 	Corrupt float64
 	// MaxSize, if set, is the size above which packets are dropped.
 	MaxSize int
@@ -116,7 +117,7 @@ func (n *Network) corrupt(packet []byte) []byte {
 // Cut blocks or unblocks the packets in one direction.
 func (n *Network) Cut(from, to int, closed bool) { n.cut[from][to] = closed }
 
-// Passes reports whether packets can pass in one direction.
+// The Passes method reports whether packets can get from the first host to the second.
 func (n *Network) Passes(from, to int) bool { return !n.cut[from][to] }
 
 // Reachable reports whether packets can pass in both directions.

@@ -34,7 +34,7 @@ func TestEventsRunInChronologicalOrder(t *testing.T) {
 	}
 }
 
-func TestRunStopsWhenAsked(t *testing.T) {
+func TestSimulationEndsEarlyWhenStopConditionHolds(t *testing.T) {
 	w := New(1)
 	n := 0
 	for i := range 5 {
@@ -108,7 +108,7 @@ func TestResumedHostRunsQueuedEventsInOrder(t *testing.T) {
 	}
 }
 
-func TestPausedHostQueueIsBounded(t *testing.T) {
+func TestPausedHostQueuesLimitedNumberOfEvents(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()

@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Worked returns the user CPU time consumed by this process so far. Unlike
+// The Worked function returns the user CPU time that this process has consumed so far. Unlike
 // elapsed time, CPU time hardly depends on the machine's load.
 func Worked(tb testing.TB) time.Duration {
 	tb.Helper()
 	return time.Duration(usage(tb).Utime.Nano())
 }
 
-// Used returns the user and system CPU time that this process has consumed so far.
+// The Used function returns the user and system CPU time that this process has consumed so far.
 func Used(tb testing.TB) time.Duration {
 	tb.Helper()
 	u := usage(tb)

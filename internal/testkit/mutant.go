@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// Changed returns the text of a source file with one substring replaced. The substring to
-// replace must occur exactly once in the file.
+// The Changed function returns the text of a source file with one substring replaced. The substring
+// to replace must occur exactly once in the file.
 func Changed(tb testing.TB, file, old, replacement string) string {
 	tb.Helper()
 	src, err := os.ReadFile(file)

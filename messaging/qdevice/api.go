@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. Each
-// answered request renews the vote, counting from the time at which the client sent the request.
+// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. That
+// period restarts whenever the server answers a request, and is measured from the time at which the
+// request was sent.
 const LeaseFactor = 1.25
 
 // Limits and defaults.
@@ -26,9 +27,8 @@ const (
 // Mode selects when heuristics run.
 type Mode uint8
 
-// The modes for running heuristics, named as in corosync. In the mode Sync, heuristics run
-// on every membership change and every new connection. In the mode On, they also run
-// periodically.
+// The modes for running heuristics, named as in corosync. With Sync, heuristics run on every
+// membership change and every new connection. With On, they also run periodically.
 const (
 	Off  Mode = 0
 	Sync Mode = 1
@@ -48,18 +48,18 @@ type Config struct {
 	TLS        qnet.TLS
 	Nodes      []uint32 // all configured nodes
 	Version    qnet.Opt[uint64]
-	// Connect limits the time from opening a connection until the server has accepted the
-	// node.
+	// The Connect field is the timeout for connecting. It covers the time from opening a connection
+	// until the server has accepted the node.
 	Connect   time.Duration
 	Heartbeat time.Duration
-	// Checks selects when heuristics run. Interval is the time between runs if the mode is
-	// [On].
+	// The Checks field selects when heuristics run. If it is [On], Interval is the time between two
+	// runs.
 	Checks   Mode
 	Interval time.Duration
 }
 
-// An Event is one input: *Ring, *Quorum, *Connected, *Secured, *Received,
-// *Disconnected, *Checked, *Ticked.
+// An Event is one input of the state machine: *Ring, *Quorum, *Connected, *Secured, *Received,
+// *Disconnected, *Checked or *Ticked.
 type Event interface{ event() }
 
 // A Ring event reports a new membership.
@@ -68,17 +68,17 @@ type Ring struct {
 	Members []uint32
 }
 
-// Quorum reports the node's quorum state.
+// A Quorum event reports the node's quorum state.
 type Quorum struct {
 	Quorate    bool
 	WaitForAll bool // has no effect
 	Members    []uint32
 }
 
-// Connected reports that the connection is established.
+// A Connected event reports that the connection is established.
 type Connected struct{}
 
-// Secured reports that the TLS handshake has completed.
+// A Secured event reports that the TLS handshake has completed.
 type Secured struct{}
 
 // A Received event carries a message from the server.
@@ -87,7 +87,7 @@ type Received struct {
 	Malformed bool
 }
 
-// Disconnected reports that the connection ended or could not be established.
+// A Disconnected event reports that the connection ended or could not be established.
 type Disconnected struct{ Reason string }
 
 // A Checked event carries the result of a run of the heuristics.
@@ -108,10 +108,10 @@ func (*Disconnected) event() {}
 func (*Checked) event()      {}
 func (*Ticked) event()       {}
 
-// An Action is one output of the state machine: *Vote, *Dial, *StartTLS, *Send, *HangUp,
-// *Check or *Notice. Actions must be executed in order. In particular, a Vote action must
-// take effect before any later Send action, because the server assumes that the node has
-// applied a vote when it gets the node's reply.
+// An Action is one output of the state machine: *Vote, *Dial, *StartTLS, *Send, *HangUp, *Check or
+// *Notice. Actions must be executed in order. In particular, a Vote action must take effect before
+// any later Send action, because the server takes the node's reply as proof that the node has
+// applied the vote.
 type Action interface{ action() }
 
 // A Vote action reports whether this node has the server's vote in the given ring.
@@ -126,7 +126,7 @@ type Dial struct{}
 // StartTLS starts the TLS handshake after all earlier messages have been sent.
 type StartTLS struct{}
 
-// Send sends a message.
+// A Send action sends a message to the server.
 type Send struct{ Message *qnet.Message }
 
 // A HangUp action closes the connection. The caller must not send a [Disconnected] event
@@ -140,7 +140,7 @@ type Check struct {
 	Sync bool
 }
 
-// Notice is a log message.
+// A Notice action asks the caller to log a message.
 type Notice struct {
 	Warn bool
 	Text string

@@ -96,8 +96,8 @@ func (c *Core) leaseExpiry() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
-// VoteExpiry returns the time at which this node's vote expires unless the server hears from this
-// node again. From then on, the server may give the vote to another partition. The result is 0 if
+// VoteExpiry returns the time at which this node's vote expires if the server answers no further
+// requests. After that time, the server may give the vote to another partition. The result is 0 if
 // there is no connection.
 func (c *Core) VoteExpiry() time.Duration {
 	if c.phase != connected {
@@ -177,9 +177,9 @@ func (c *Core) onDisconnected(why string) {
 		text = "lost the connection to the server"
 	}
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
-	// Always drop the vote, because the server may now give it to another partition. In contrast,
-	// corosync-qdevice keeps the vote with lms and wait_for_all, although the server does not know
-	// that.
+	// Always drop the vote, because the server may now give it to another partition. This differs
+	// from corosync-qdevice, which keeps the vote without the server's knowledge if it uses the lms
+	// algorithm and wait_for_all.
 	c.setVote(false)
 }
 

@@ -39,7 +39,8 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 			c.leased, c.reply = max(c.leased, sent), c.now
 		}
 	case qnet.VoteInfo:
-		// The node must give up the vote before it tells the server that it has done so.
+		// Apply the vote before replying. If the server has withdrawn the vote, it takes the reply
+		// as proof that this node no longer uses it.
 		c.applyServerVote(m)
 		c.emit(&Send{&qnet.Message{Type: qnet.VoteInfoReply, Seq: m.Seq}})
 	case qnet.NodeListReply, qnet.AskForVoteReply, qnet.HeuristicsChangeReply:

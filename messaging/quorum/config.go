@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// MaxVotes is the maximum for the votes of one node and for configured or requested
-// expected votes.
+// MaxVotes is the upper limit for a node's votes. It also limits the expected votes, whether they
+// are configured or set at run time.
 const MaxVotes = 1 << 20
 
 // maxSum caps any sum of votes. The cap is higher than the total votes of the largest possible
@@ -32,21 +32,22 @@ type Config struct {
 	NodeVotes map[messaging.NodeID]uint32
 	// ExpectedVotes is the total of the votes of all nodes and the device.
 	ExpectedVotes uint32
-	// TwoNode makes one of two votes sufficient. It implies WaitForAll unless that is
-	// explicitly disabled. It must not be set if more than two nodes are configured.
+	// TwoNode makes one node of a two-node cluster quorate on its own. It implies WaitForAll,
+	// unless WaitForAll is explicitly disabled. TwoNode must not be set if more than two nodes are
+	// configured.
 	TwoNode bool
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
 	WaitForAll bool
 	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it
-	// contains the tie breaker node. The tie breaker is always a member of the last quorate view.
-	// It is the first such member in the TieBreakers list. If that list is empty, it is the member
-	// with the lowest ID, or with the highest ID if TieHighest is set.
+	// contains the tie breaker node. The tie breaker is chosen among the members of the last
+	// quorate view, and the earliest one in the TieBreakers list is picked. If that list is empty,
+	// the member with the lowest ID is picked, or the one with the highest ID if TieHighest is set.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
 	// LastManStanding lets a quorate partition lower the expected votes after it has lost nodes.
-	// The Window field is how long the partition must first stay quorate.
+	// Before it does so, the partition must stay quorate for the time in the Window field.
 	LastManStanding bool
 	Window          time.Duration
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
@@ -59,7 +60,7 @@ type Config struct {
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
 	Device Device
-	// Off disables vote counting. Every partition is then quorate, as in corosync without
+	// The Off field disables vote counting. Every partition is then quorate, as in corosync without
 	// a quorum provider.
 	Off bool
 }
@@ -101,8 +102,8 @@ func (c Config) Normalize() (Config, []string) {
 	return c, notes
 }
 
-// ChangesVotesOf reports whether this configuration gives other votes to a node that is also in the
-// nodelist of the old configuration.
+// ChangesVotesOf reports whether any node has a different number of votes in this configuration
+// than in the old one. Added and removed nodes are ignored.
 func (c Config) ChangesVotesOf(old Config) bool {
 	for id, votes := range c.NodeVotes {
 		if before, listed := old.NodeVotes[id]; listed && before != votes {
@@ -132,26 +133,26 @@ type Info struct {
 	// recent view.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the number of the ring in which the expected votes were lowered, or 0 if they were
-	// never lowered. From then on, a member's votes count only if the member has been quorate in
-	// that ring or in a later ring.
+	// Base is the number of the ring in which the expected votes were last lowered, or 0 if they
+	// never were. Once they have been lowered, a member's votes count only if it has been quorate
+	// in that ring or in a later one.
 	Base uint64
-	// Memory is the sender's knowledge of the quorum rules. Nodes of older releases leave the field
-	// nil, and use the Tie and Base fields instead.
+	// The Memory field holds what the sender knows about the quorum rules. Nodes of older releases
+	// leave it nil, and use the Tie and Base fields instead.
 	Memory *Memory
 }
 
 // Flags describe a node's state. The bits match those of votequorum.
 type Flags uint32
 
-// The flags.
+// The bits of a Flags value.
 const (
 	FlagQuorate          Flags = 1
 	FlagLeaving          Flags = 2
 	FlagWaitForAll       Flags = 4 // wait_for_all is not satisfied yet
-	FlagFirst            Flags = 8 // the node has not yet seen another member
+	FlagFirst            Flags = 8 // this node has not seen any other node yet
 	FlagDeviceRegistered Flags = 16
-	FlagDeviceAlive      Flags = 32 // the device is polling
+	FlagDeviceAlive      Flags = 32 // the device reports its vote regularly
 	FlagDeviceCast       Flags = 64 // this node has the device's vote
 	FlagDeviceMasterWins Flags = 128
 )
@@ -193,8 +194,8 @@ type Result struct {
 	DeviceCast    bool                        // this node has the device's vote
 }
 
-// An Action is one output: *StartWindow, *StopWindow, *Waiting, *Tell, *Track, *Propose,
-// *Confirm.
+// An Action is one output of the state machine: *StartWindow, *StopWindow, *Waiting, *Tell, *Track,
+// *Propose or *Confirm.
 type Action interface{ action() }
 
 // A StartWindow action starts the last_man_standing timer. When the timer fires, the
@@ -219,8 +220,9 @@ type Track struct{ Votes uint32 }
 // the rule to [Core.Proposed].
 type Propose struct{ Rule Rule }
 
-// A Confirm action asks the caller to multicast the ID of a proposal that this node has
-// recorded. All members, including this node, pass the ID to [Core.Confirmed].
+// A Confirm action asks the caller to multicast a proposal's ID, which tells the other members that
+// this node has recorded the proposal. All members, including this node, pass the ID to
+// [Core.Confirmed].
 type Confirm struct{ ID RuleID }
 
 func (*Propose) action()     {}

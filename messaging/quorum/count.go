@@ -18,8 +18,8 @@ func (c *Core) nodeVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// totalVotes returns the votes and voters of this partition, including the device if this
-// node has its vote.
+// totalVotes returns the number of votes and the number of voters in this partition. The quorum
+// device is counted in both if it has given this node its vote.
 func (c *Core) totalVotes() (votes, nodes uint32) {
 	votes, nodes = c.nodeVotes()
 	if c.device&FlagDeviceCast != 0 {
@@ -29,9 +29,9 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal returns the total votes of this partition, and gives the same result on all members.
-// It counts the quorum device's votes if any member has announced that it has them. The totalVotes
-// method differs in that it uses only this node's state of the device.
+// orderedTotal returns this partition's total votes, calculated so that all members get the same
+// result. It includes the quorum device's votes if any member has announced having them. In
+// contrast, totalVotes includes them only if the local node has them.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {

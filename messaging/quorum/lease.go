@@ -9,24 +9,25 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// A node's lease starts at the arrival of the second most recent token. The token has visited every
-// other member between that arrival and the most recent arrival. Every member has therefore
-// received a token after the start of every other member's lease. So once a node has waited for one
-// lease length after its own last token, all other leases have expired. [Lease.Margin] is added to
-// that wait to allow for clock drift.
+// A node's lease starts at the time when the node received the token for the second-to-last time.
+// The token has since made a full rotation, so every other member has received it after the lease
+// started. Any member can therefore be sure that all other leases have expired once one lease
+// length has passed since it last received the token. [Lease.Margin] is added to that wait to allow
+// for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// These fields describe the ring of the current quorum view after the node has left that ring.
-	// In order, they record that the node has left, the start of the lease on that ring, and the
-	// arrival time of that ring's last token.
+	// The node keeps its quorum view for a while after it has left the view's ring. During that
+	// time, parted is true. The started field then holds the start of the lease on that ring, and
+	// the ended field holds the time at which the node last received the token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// These fields describe the most recently installed ring after the node has left that ring too.
-	// They record that the node has left, whether it was the only member, and the start of the
-	// lease on that ring. They are needed if the ring's quorum view is delivered late.
+	// A ring's quorum view can be delivered after the node has already left the ring. These fields
+	// keep what is needed for that case. The gone flag is set once the node has left the most
+	// recently installed ring. The lateAlone flag is set if the node was that ring's only member,
+	// and the late field holds the start of the lease on that ring.
 	gone, lateAlone bool
 	late            time.Duration
 	// This is the earliest time at which the node may act on its quorum. Until then, a member that
@@ -55,22 +56,22 @@ func NewLease(length, now time.Duration) Lease {
 	return l
 }
 
-// allExpiredBy takes the time at which this node last received a ring's token. It returns the time
-// by which the leases of all members of that ring will have expired.
+// allExpiredBy returns the time by which the leases of all members of a ring will have expired. The
+// argument is the time at which this node last received that ring's token.
 func (l *Lease) allExpiredBy(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
-// On reports whether the lease is enabled.
+// The On method reports whether the lease is enabled.
 func (l *Lease) On() bool { return l.length > 0 }
 
 // Margin returns the extra time that a node waits to allow for clock drift.
 func (l *Lease) Margin() time.Duration { return l.length / driftDivisor }
 
-// Token records that this node accepted a token of the current ring or of the ring that is
-// being formed.
+// The Token method records the arrival of a token. The token may belong to the current ring or to a
+// ring that is still being formed.
 func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 
-// Part records that the node has left its ring to form a new one. Later tokens belong
-// to the next ring.
+// The Part method records that the node has left its ring to form a new one. Later tokens belong to
+// the next ring.
 //
 // The wait for other members' leases is measured from the last token of the ring being left. This
 // applies even if this node never received that ring's quorum view, because other members may have
@@ -111,9 +112,9 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// View records that the quorum view of the most recently installed ring has taken effect. That ring
-// may already have ended, because a ring's last messages are delivered while the next ring forms.
-// In that case, tokens of the next ring do not renew the lease on this view.
+// The View method records that the node now uses the quorum view of the most recently installed
+// ring. That ring may already have ended, because a ring's last messages are delivered while the
+// next ring forms. In that case, tokens of the next ring do not renew the lease on this view.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone
@@ -122,8 +123,8 @@ func (l *Lease) View() {
 	l.parted = false
 }
 
-// Until returns the time at which the current view expires. ok is false if it never
-// expires.
+// The Until method returns the time at which the lease on the current quorum view expires. The
+// result ok is false if the lease never expires.
 func (l *Lease) Until() (at time.Duration, ok bool) {
 	switch {
 	case !l.On() || l.parted && l.wasAlone || !l.parted && l.alone:

@@ -48,8 +48,8 @@ func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 			lost[i] = rapid.Bool().Draw(t, "lost")
 			some = some || lost[i]
 		}
-		// The partitioned nodes pass the token on until the next recipient is outside their
-		// partition.
+		// The nodes that are cut off keep passing the token among themselves, until the next
+		// recipient is a node that they cannot reach.
 		for range rapid.IntRange(0, n).Draw(t, "passes among the lost") {
 			if !lost[at] {
 				break
@@ -67,7 +67,7 @@ func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 			act = max(act, x.world(x.lease.Install(x.clock(now), some, false)))
 		}
 		if !some || act == 0 {
-			return // nobody was lost, or nobody is left
+			return // the ring did not split into two sides
 		}
 		for i, x := range nodes {
 			if lost[i] && x.lease.Valid(x.clock(act)) {
@@ -77,7 +77,7 @@ func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 	})
 }
 
-func TestAnIdleRingKeepsItsLease(t *testing.T) {
+func TestLeaseStaysValidWhileRingIsIdle(t *testing.T) {
 	l := NewLease(600*time.Millisecond, 0)
 	l.Install(0, false, false)
 	l.View()
@@ -125,7 +125,7 @@ func TestNewRingDoesNotRenewOldLease(t *testing.T) {
 
 // A ring of four nodes loses node 4. The other three must wait for node 4's lease to
 // expire, no matter how many more rings they form in the meantime.
-func TestRingChangesDoNotShortenLeaseWait(t *testing.T) {
+func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)
@@ -138,7 +138,7 @@ func TestRingChangesDoNotShortenLeaseWait(t *testing.T) {
 			t.Errorf("acts from %v on the ring in between", from)
 		}
 		if viewed {
-			l.View() // the ring was inquorate, so its members did not wait
+			l.View() // an inquorate view takes effect without waiting
 		}
 		l.Token(1200 * time.Millisecond)
 		l.Part()
@@ -155,7 +155,7 @@ func TestRingChangesDoNotShortenLeaseWait(t *testing.T) {
 
 // A ring's quorum view can be delivered late, with the ring's last messages, when the
 // token of the next ring is already circulating.
-func TestLateQuorumViewExpiresWithItsOwnRing(t *testing.T) {
+func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -183,7 +183,7 @@ func TestLateQuorumViewExpiresWithItsOwnRing(t *testing.T) {
 // A ring loses a member before this node has received the ring's quorum view. The lost member may
 // have received the view and obtained a lease on it. This node must wait for that lease to expire,
 // although it never saw the view.
-func TestNodeWaitsOutLeaseOfMissedView(t *testing.T) {
+func TestNodeWaitsForLeaseExpiryEvenIfItMissedQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()

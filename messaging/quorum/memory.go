@@ -11,13 +11,13 @@ type Memory struct {
 	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
 	// newer proposed rule, which may already be in effect on other nodes.
 	Rule, Next Rule
-	// Informed is true once the node has seen a rule take effect since it started. Until then, the
-	// node may have forgotten a rule that it confirmed before its last restart.
+	// The Informed flag is set once any rule has taken effect on the node since its daemon started.
+	// Until then, the node may be unaware of a rule that it confirmed before the restart.
 	Informed bool
-	// Target is the new value of the expected votes while they are being lowered. Otherwise it is
-	// 0.
+	// Target is the value to which the expected votes are being lowered, or 0 if they are not being
+	// lowered.
 	Target uint32
-	// Full is the total number of votes in the cluster, including those of absent nodes.
+	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
 	// Mixed is true if the node's last quorate view included a node of an older release.
 	Mixed bool
@@ -32,11 +32,12 @@ func (in Info) isInformed() bool {
 	return in.Memory.Informed
 }
 
-// adoptLatestView copies two values from the most recent quorate view that any member has had: the
-// expected votes, and whether wait_for_all has been satisfied. All members reach the same result.
+// adoptLatestView takes over the expected votes and the wait_for_all state from the member that was
+// quorate most recently. All members reach the same result.
 //
-// Older views are ignored, because they may be stale. For example, a node that was paused still
-// considers itself quorate after the other nodes have formed a ring without it.
+// The quorate views of other members are ignored, because they may be stale. For example, a node
+// that was paused still considers itself quorate after the other nodes have formed a ring without
+// it.
 func (c *Core) adoptLatestView(latest Info) {
 	waits, expected := true, latest.Expected
 	c.target = 0
@@ -79,8 +80,9 @@ func (c *Core) latestQuorateInfo() (out Info) {
 	return out
 }
 
-// adoptLatestRules copies the most recent quorum rule and the most recent proposed rule from the
-// members' Info. The parameter is the Info of the member that was quorate most recently.
+// adoptLatestRules searches the members' Info for the newest rule in effect and the newest proposed
+// rule, and makes them this node's own. The argument is the Info of the member that was quorate
+// most recently.
 func (c *Core) adoptLatestRules(latest Info) {
 	c.round, c.olderTie = round{}, 0
 	if !c.usesRules() {
@@ -107,7 +109,8 @@ func (c *Core) adoptLatestRules(latest Info) {
 	}
 }
 
-// ruleOfOlderRelease returns the rule that a node of an older release applies.
+// ruleOfOlderRelease converts the Info of a node that runs an older release into the equivalent
+// Rule. Such nodes do not send rules themselves.
 func (c *Core) ruleOfOlderRelease(in Info) Rule {
 	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected, Tie: in.Tie}
 	if in.Base == 0 {

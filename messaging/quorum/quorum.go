@@ -30,8 +30,8 @@ type Core struct {
 	full     uint32 // expected votes as configured
 	settling bool   // after a reload, the expected votes may drop to the configured value
 
-	// This node announces these values to the other members. They are documented at the fields of
-	// the same names in [Info] and [Memory].
+	// The following fields are announced to the other members. For their meaning, see the fields
+	// with the same names in [Info] and [Memory].
 	tie        messaging.NodeID
 	epoch      uint64
 	base       uint64
@@ -40,8 +40,9 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// This is the tie breaker that nodes of older releases chose in the latest quorate view that
-	// any member has had. It is 0 if that view had no such nodes, or once this view is quorate.
+	// olderTie is the tie breaker according to the nodes that run an older release. It is taken
+	// from the members' most recent quorate view, and is 0 if that view had no such nodes. It is
+	// reset to 0 once the current view is quorate.
 	olderTie messaging.NodeID
 
 	accepted bool // the rules, or an administrator, allow this membership to be quorate
@@ -106,8 +107,9 @@ func (c *Core) Info() Info {
 	return in
 }
 
-// Synced installs the membership of the ring with the given sequence number, using the
-// Info that each member announced. A member whose Info is missing has no votes.
+// The Synced method installs a new membership, given the ring's sequence number and the Info that
+// each member announced. If another member's Info is missing, that member has no votes. If this
+// node's own Info is missing, the node uses its stored Info instead.
 func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]Info) []Action {
 	lost := false
 	for id, n := range c.nodes {
@@ -152,8 +154,9 @@ func (c *Core) countNewMembership() []Action {
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
 	// A restarted member may have forgotten that it agreed to lower the expected votes in another
-	// partition, so its votes should not count. They can be ignored only with wait_for_all. Without
-	// that option, a majority of freshly started nodes must be quorate.
+	// partition, so it is safer to ignore its votes. That is possible only with wait_for_all.
+	// Without that option, a cluster must become quorate as soon as a majority of its nodes have
+	// started, so the votes of freshly started nodes have to count.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
 	c.wfa = c.cfg.WaitForAll && !c.quorate
@@ -179,8 +182,8 @@ func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 	}
 }
 
-// Update applies the votes and device flags that a member announced between membership
-// changes. It must be called in the total order.
+// Update applies the votes and device flags that a member has announced while the membership stayed
+// the same. All members must call it at the same point in the message order.
 func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n := c.nodes[from]
 	if n == nil || !slices.Contains(c.members, from) {
@@ -188,8 +191,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
-		// A member that applies a missed reload creates its rule alone. The proposer must know
-		// that rule in order to replace it.
+		// A member that missed a reload and applies it later creates a rule that no other member
+		// has. Adopt that rule, so that the proposing node learns of it and proposes a replacement.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {
@@ -200,8 +203,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 }
 
 // shouldRestoreExpected reports whether the expected votes should drop back to the configured
-// value. Giving a node extra votes at run time raises the expected votes. The expected votes drop
-// back once a reload has removed those extra votes.
+// value. They rise above that value when an administrator gives a node extra votes at run time, and
+// should drop back once a reload has removed the extra votes.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -250,7 +253,7 @@ func (c *Core) DeviceAnswered(cast bool) {
 	}
 }
 
-// DeviceLost withdraws the device's vote because the device did not poll in time.
+// DeviceLost withdraws the quorum device's vote because the device did not renew it in time.
 func (c *Core) DeviceLost() []Action {
 	return c.setDevice(c.device &^ (FlagDeviceAlive | FlagDeviceCast))
 }
@@ -280,8 +283,9 @@ func (c *Core) setDevice(f Flags) []Action {
 // DeviceAlive reports whether the quorum device is reporting its vote regularly.
 func (c *Core) DeviceAlive() bool { return c.device&FlagDeviceAlive != 0 }
 
-// DeviceDecides reports whether a partition of these members is quorate with the quorum device's
-// vote, but not without it. It uses the last known votes of each member.
+// DeviceDecides reports whether the given members need the quorum device's vote for quorum: they
+// are quorate with it and inquorate without it. The calculation uses the last known votes of each
+// member.
 func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
 	if c.device&FlagDeviceRegistered == 0 || c.cfg.Off {
 		return false
@@ -300,8 +304,9 @@ func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	return 2*(c.votesOf(members)+c.cfg.Device.Votes) < c.expected
 }
 
-// votesOf sums the votes of the given nodes. A node that has never been seen has its votes from the
-// nodelist. Without a nodelist, it is assumed to have as many votes as this node, and at least one.
+// votesOf sums the votes of the given nodes. For a node that has never been a member, it uses the
+// votes in the nodelist. If there is no nodelist, it assumes that such a node has as many votes as
+// the local node, and at least one.
 func (c *Core) votesOf(members []messaging.NodeID) (votes uint32) {
 	for _, id := range members {
 		if n := c.nodes[id]; n != nil {

@@ -16,8 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A testCluster holds the quorum state machines of all nodes. installView installs a membership
-// on every node of a partition, using the members' current Info.
+// A testCluster holds the quorum state machines of all nodes.
 type testCluster struct {
 	cores map[messaging.NodeID]*Core
 	views map[messaging.NodeID][]messaging.NodeID // the partition of each node
@@ -54,7 +53,8 @@ func (b *testCluster) finishRounds(ids []messaging.NodeID, actions map[messaging
 	return b.runRounds(ids, actions, func() []messaging.NodeID { return ids })
 }
 
-// runRounds is like finishRounds, but calls a function to get the receivers of each message.
+// runRounds is like finishRounds, but delivers each message only to the nodes that the receivers
+// function returns.
 func (b *testCluster) runRounds(ids []messaging.NodeID, actions map[messaging.NodeID][]Action, receivers func() []messaging.NodeID) map[messaging.NodeID][]Action {
 	type message struct {
 		from   messaging.NodeID
@@ -195,7 +195,7 @@ func parseInit(t *testing.T, d *datadriven.TestData) (Config, int, []string) {
 	return cfg, n, notes
 }
 
-// ids returns the words that are numbers, as node IDs.
+// The ids function parses the numeric words as node IDs and skips the other words.
 func ids(words []string) (out []messaging.NodeID) {
 	for _, w := range words {
 		var n messaging.NodeID
@@ -307,10 +307,10 @@ func drawSafeConfig(t *rapid.T) (cfg Config, nodes int) {
 	return cfg, n
 }
 
-// Under any sequence of partitions and restarts, two disjoint partitions must never be
-// quorate at once. Without a quorum device, the members of a partition must also agree on
-// whether they are quorate, and a partition of all nodes must be quorate. The simulated
-// device withdraws its vote from all partitions before it gives the vote to one of them.
+// This test applies random partitions and restarts, and checks that two disjoint partitions are
+// never quorate at once. In clusters without a quorum device, it also checks that the members of a
+// partition agree on whether they are quorate, and that the whole cluster is quorate when it is
+// connected.
 func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg, n := drawSafeConfig(t)
@@ -374,8 +374,8 @@ func arbitrate(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeI
 	}
 }
 
-// applyRandomChange applies an ordered event in one partition: the end of the last_man_standing
-// window, or a valid request to change the expected votes.
+// applyRandomChange makes one random change on all nodes of one partition. It either ends the
+// last_man_standing window or sets the expected votes to a valid value.
 func applyRandomChange(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) (raised bool) {
 	p := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "where")]
 	first, actions := b.cores[p[0]], map[messaging.NodeID][]Action{}
@@ -451,9 +451,9 @@ func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	}
 }
 
-// The arbitration server grants its vote and then withdraws it, before the node has announced its
-// votes on a new ring. This can happen while the node waits for a lease to expire. The node must
-// not announce the withdrawn vote.
+// During a ring change, the arbitration server grants its vote to a node and withdraws it again.
+// The node has not announced its votes yet, for example because it is waiting for a lease to
+// expire. Its announcement must not include the withdrawn vote.
 func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

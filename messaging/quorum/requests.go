@@ -11,8 +11,9 @@ import (
 
 // Errors returned for administrators' requests.
 var (
-	// ErrVotes indicates that a requested number of votes is out of range, is lower than
-	// the votes that are present, or would make the partition lose quorum.
+	// ErrVotes means that a request to change the votes or the expected votes was rejected. The
+	// number is out of range, is lower than the votes that are present, or would make the partition
+	// lose quorum.
 	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
 
@@ -32,8 +33,8 @@ func (c *Core) CheckExpected(v uint32) error {
 	return nil
 }
 
-// SetExpected changes the expected votes. It must be called in the total order, so that
-// all members change them at the same point.
+// SetExpected changes the expected votes. All members must call it at the same point in the message
+// order.
 func (c *Core) SetExpected(v uint32) []Action {
 	if v == 0 || v > MaxVotes {
 		return nil
@@ -41,10 +42,10 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.setExpected(nil, v)
 }
 
-// setExpected applies the expected votes that an administrator has chosen. An administrator
-// declares the absent nodes down by lowering the expected votes, or by setting them to the votes
-// present. Either request therefore exempts the current membership from the quorum rules (see
-// [Rule]).
+// setExpected applies the expected votes that an administrator has chosen. If the new value is
+// lower than the old one, or equals the votes present, the administrator is taken to confirm that
+// the absent nodes are down. The current membership then no longer has to satisfy the quorum rules
+// (see [Rule]).
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -56,7 +57,7 @@ func (c *Core) setExpected(out []Action, v uint32) []Action {
 	c.accepted = c.accepted || v < before || v <= present
 	out = c.recalculate(out)
 	if c.quorate && v < before && c.usesRules() && !c.rule.exists() {
-		c.rule = Rule{Expected: before} // applies to later memberships until all members have confirmed the change
+		c.rule = Rule{Expected: before} // later memberships use the old value until the change is confirmed
 	}
 	return c.proposeIfNeeded(out)
 }
@@ -81,7 +82,8 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	return nil
 }
 
-// SetVotes changes the votes of one node. It must be called in the total order.
+// SetVotes changes the votes of one node. All members must call it at the same point in the message
+// order.
 func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 	n := c.nodes[id]
 	if n == nil || votes > MaxVotes {
@@ -98,13 +100,13 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 	return c.recalculate(nil)
 }
 
-// Reconfigure applies the options that can change at run time: the votes, the expected
-// votes, the quorum device, and two_node together with the wait_for_all that it implies.
-// It must be called in the total order.
+// Reconfigure applies the options that can change at run time. These are the votes, the expected
+// votes, the quorum device and two_node. A change of two_node also changes the wait_for_all setting
+// that two_node implies. All members must call Reconfigure at the same point in the message order.
 //
-// Reconfigure also undoes any extra votes that an administrator gave to nodes at run time. Those
-// votes raised the expected votes, which drop back when the members announce their configured
-// votes.
+// Reconfigure also removes any extra votes that an administrator gave to nodes at run time. If
+// those votes raised the expected votes, the expected votes drop back once the members have
+// announced their configured votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
@@ -121,7 +123,9 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
-	// New votes can rule out last_man_standing. Nodes that restart then no longer wait for all nodes.
+	// A reload that gives a node several votes disables last_man_standing. Running nodes must
+	// disable the option too. It is safe only if restarted nodes wait for all other nodes, and with
+	// the new configuration they no longer do.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
@@ -137,12 +141,14 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	return c.recalculate(out)
 }
 
-// applyNodeVotes gives all nodes the votes of a new nodelist in one step. A mixture of old and new
-// votes could exceed the expected votes, and would raise them.
+// applyNodeVotes sets the votes of all nodes from a new nodelist. It sets them all at once, because
+// a mixture of old and new votes could add up to more than the expected votes, and would then raise
+// the expected votes.
 //
-// Some members may miss the reload and keep the old votes. A [Rule] therefore holds later
-// memberships to the old votes until all members have confirmed the new ones. It also holds the
-// current membership if that has no quorum, because another partition may have quorum.
+// Some members may miss the reload and keep the old votes. Until all members have confirmed the new
+// votes, a [Rule] therefore requires later memberships to be quorate under the old votes too. The
+// same is required of the current membership if it is inquorate, because another partition may have
+// quorum.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -18,14 +18,14 @@ import (
 // has seen all confirmations. From then on, any partition that satisfies the old rule contains a
 // node that knows the new rule. That partition must therefore satisfy the new rule too.
 type round struct {
-	step        uint32             // number of this node's proposals
+	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet
 	unconfirmed []messaging.NodeID // members that have not confirmed the delivered proposal
-	uninformed  bool               // a member has seen no rule take effect since it started
+	uninformed  bool               // some member is not informed (see Memory.Informed)
 }
 
-// participants lists the members that confirm proposed rules. Members that run an older release do
-// not confirm rules, so they are left out.
+// The participants method returns the members that must confirm a proposed rule. It omits members
+// that run an older release, because they never send confirmations.
 func (c *Core) participants() []messaging.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Memory == nil })
 }
@@ -69,8 +69,9 @@ func (c *Core) wantedRule() Rule {
 	return r
 }
 
-// wantedVoters returns the voters of a rule with the given expected votes. It includes as many
-// absent nodes as those votes allow.
+// wantedVoters returns the nodes that may vote under a new rule, with their votes. The present
+// members are always included. Absent nodes are included only if the total stays within the given
+// expected votes.
 func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	present, _ := c.nodeVotes()
 	listed, previous := c.withMemberVotes(c.cfg.NodeVotes), c.withMemberVotes(c.rule.Voters)
@@ -79,20 +80,21 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 		return listed
 	case expected < c.rule.Expected || present >= expected:
 		// When the expected votes are lowered, only the present nodes may vote. For example, nodes
-		// 1, 2 and 3 of four lower the expected votes to three. If node 4 could still vote and node
-		// 3 then joined it, each side would have two of three votes.
+		// 1, 2 and 3 of a four-node cluster lower the expected votes to three. Node 3 then leaves
+		// and joins node 4. If node 4 could still vote, each side would have two of three votes.
 		return c.withMemberVotes(nil)
 	case len(c.rule.Voters) == 0:
 		return nil
 	case len(c.cfg.NodeVotes) == 0 && expected > c.rule.Expected && expected >= c.highestFullVotes():
-		return nil // the added nodes are unknown, but the expected votes cover all nodes
+		return nil // there is no nodelist to name the added nodes, so let all nodes vote
 	case sumOf(previous) <= uint64(expected):
 		return previous
 	}
 	return c.withMemberVotes(nil)
 }
 
-// withMemberVotes returns a copy of the given voters that also holds the members' current votes.
+// withMemberVotes returns a copy of the voters map, with each member's entry added or updated to
+// its current votes.
 func (c *Core) withMemberVotes(voters map[messaging.NodeID]uint32) map[messaging.NodeID]uint32 {
 	out := map[messaging.NodeID]uint32{}
 	maps.Copy(out, voters)
@@ -109,8 +111,8 @@ func sumOf(voters map[messaging.NodeID]uint32) (sum uint64) {
 	return sum
 }
 
-// Proposed records the rule of a [Propose] action that a member has multicast. It must be called
-// in the total order.
+// The Proposed method records a rule that a member has multicast in a [Propose] action. All members
+// must call it at the same point in the message order.
 func (c *Core) Proposed(from messaging.NodeID, r Rule) []Action {
 	isCurrent := r.ID.Ring == c.ring && r.ID.compare(c.rule.ID) > 0 && slices.Contains(c.members, from)
 	if !isCurrent || !r.exists() || len(c.round.unconfirmed) > 0 {
@@ -120,8 +122,9 @@ func (c *Core) Proposed(from messaging.NodeID, r Rule) []Action {
 	return []Action{&Confirm{r.ID}}
 }
 
-// Confirmed records a [Confirm] action that a member has multicast. The last confirmation puts
-// the proposed rule into effect. It must be called in the total order.
+// The Confirmed method records a member's confirmation (see [Confirm]). The proposed rule takes
+// effect with the last confirmation. All members must call the method at the same point in the
+// message order.
 func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	i := slices.Index(c.round.unconfirmed, from)
 	if id != c.next.ID || i < 0 {
@@ -145,9 +148,9 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	return c.recalculate(nil)
 }
 
-// Left records that nodes have announced a clean departure. With allow_downscale, a quorate node
-// then plans to subtract their votes from the expected votes. The subtraction happens only after
-// the next membership has proved quorate under the old expected votes.
+// The Left method records that nodes have announced a clean shutdown. With allow_downscale, their
+// votes will be subtracted from the expected votes if this node is quorate. The subtraction is
+// delayed until the next membership has proved quorate under the old expected votes.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || !c.quorate {
 		return nil
@@ -168,9 +171,8 @@ func (c *Core) Left(ids []messaging.NodeID) []Action {
 	return nil
 }
 
-// WindowExpired ends the last_man_standing window. It starts lowering the expected votes to the sum
-// of the current members' votes. WindowExpired must be called in the total order, so that all
-// members do the same.
+// WindowExpired ends the last_man_standing window and starts lowering the expected votes to the
+// current members' total. All members must call it at the same point in the message order.
 func (c *Core) WindowExpired() []Action {
 	c.window = false
 	if !c.quorate || !c.cfg.LastManStanding {

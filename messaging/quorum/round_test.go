@@ -47,8 +47,8 @@ func (b *testCluster) quorateSides(sides ...nodeIDs) (out []nodeIDs) {
 	return out
 }
 
-// An interruptedRun changes the partitions of a cluster at random. Each node can stop receiving
-// messages at any point of a ring, and remains in its old view until it joins another ring.
+// An interruptedRun is a simulation that partitions a cluster at random. A node can stop receiving
+// its ring's messages at any moment. It then keeps its old quorum view until it joins another ring.
 type interruptedRun struct {
 	*testCluster
 	t    *testing.T
@@ -127,7 +127,7 @@ func (r *interruptedRun) hasTwoQuorums() (a, b nodeIDs, found bool) {
 	return nil, nil, false
 }
 
-func TestInterruptedChangesNeverLeaveTwoQuorums(t *testing.T) {
+func TestInterruptedRuleChangesNeverLeaveTwoQuorums(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"lowest":            {AutoTieBreaker: true},
 		"list":              {AutoTieBreaker: true, TieBreakers: nodeIDs{3, 1, 4}},
@@ -165,8 +165,9 @@ func runInterrupted(t *testing.T, cfg Config, seed uint64) {
 	}
 }
 
-// Node 3 misses an administrator's request and then joins the absent nodes.
-func TestMissedRequestDoesNotLeaveTwoQuorums(t *testing.T) {
+// An administrator lowers the expected votes while nodes 4 and 5 are absent. Node 3 misses that
+// request and then joins nodes 4 and 5. Only one of the two partitions may be quorate.
+func TestNoSplitBrainIfNodeMissesChangeOfExpectedVotes(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 5}, 1, 2, 3, 4, 5)
 	b.quorateSides(nodeIDs{1, 2, 3, 4, 5}, nodeIDs{1, 2, 3})
@@ -176,9 +177,10 @@ func TestMissedRequestDoesNotLeaveTwoQuorums(t *testing.T) {
 	}
 }
 
-// Node 1 is the tie breaker. It wins a tie against nodes 3 and 5, and its partition lowers the
-// expected votes. Node 1 then restarts and joins nodes 3 and 5, and must not win a tie for them.
-func TestRestartedTieBreakerDecidesNothing(t *testing.T) {
+// Node 1 is the tie breaker. Its partition wins a tie against nodes 3 and 5 and lowers the expected
+// votes. Node 1 then restarts and joins nodes 3 and 5. It must not act as the tie breaker there,
+// because its former partition is still quorate.
+func TestRestartedNodeCannotBreakTie(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
 	b.start(t, cfg, all...)
@@ -214,7 +216,7 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 // Node 1 runs an older release, so it sends no Memory and confirms no rules. It lowered the
 // expected votes to one while node 2 was being upgraded. Node 2 must accept that change when it
 // returns.
-func TestUpgradedNodeFollowsOlderRelease(t *testing.T) {
+func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)
 	c := b.cores[2]

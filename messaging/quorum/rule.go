@@ -20,7 +20,7 @@ import (
 type Rule struct {
 	ID       RuleID
 	Expected uint32
-	// Tie is the node that decides between exact halves, or 0.
+	// Tie is the tie breaker node, or 0 if there is none.
 	Tie messaging.NodeID
 	// Voters maps each node that may vote to its number of votes. Those votes add up to at most the
 	// Expected field. If the map is empty, all nodes may vote.
@@ -53,9 +53,9 @@ func newerRule(a, b Rule) Rule {
 	return a
 }
 
-// usesRules reports whether this configuration uses quorum rules (see [Rule]). Rules require at
-// least half of the votes, so they are not used with a quorum device or two_node. Those options are
-// meant to give quorum to a minority of the nodes.
+// usesRules reports whether this configuration uses quorum rules (see [Rule]). A configuration with
+// a quorum device or two_node does not. Those options are meant to let a partition without a
+// majority of the nodes be quorate, which a rule would prevent.
 func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.Device.Name == "" }
 
 // canShrink reports whether an option lowers the expected votes automatically.
@@ -82,9 +82,10 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 	return c.satisfies(c.rule, informedOnly) && c.satisfies(c.next, informedOnly)
 }
 
-// satisfies reports whether the members satisfy a quorum rule. They need more than half of the
-// rule's expected votes, or exactly half together with the tie breaker node. For a tie, the votes
-// of restarted nodes never count.
+// The satisfies method reports whether the current members have enough votes under a quorum rule.
+// They need more than half of the rule's expected votes, or exactly half and the tie breaker node.
+// In the second case, the votes of nodes that may have forgotten a rule in a restart are never
+// counted.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -114,7 +115,8 @@ func (c *Core) hasAllVotes() bool {
 	return votes >= c.highestFullVotes()
 }
 
-// highestFullVotes returns the highest total of the cluster's votes that any member knows.
+// highestFullVotes returns the cluster's total votes, including those of absent nodes. If the
+// members disagree about the total, it returns the highest value.
 func (c *Core) highestFullVotes() uint32 {
 	all := c.fullVotes()
 	for _, id := range c.members {
@@ -137,8 +139,8 @@ func (c *Core) fullVotes() uint32 {
 // hasTieBreaker reports whether a rule's tie breaker node is in this partition. A tie breaker that
 // has restarted is ignored, because it may have won a tie for the other half before the restart.
 //
-// Nodes of older releases replace the tie breaker without a round. The node that they have chosen
-// must be present too.
+// Nodes of older releases choose a new tie breaker without proposing a rule. If they have chosen
+// one, that node must be in the partition too.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false
@@ -148,11 +150,11 @@ func (c *Core) hasTieBreaker(r Rule) bool {
 
 // winsTie reports whether this partition has exactly half of the votes and the tie breaker.
 //
-// Quorate differs from corosync here in two ways. In corosync, each node uses the tie breaker that
-// it remembers. Also, corosync rounds half of an odd number down. Either behavior can make two
-// partitions quorate at once. For example, nodes 2, 3 and 4 of four continue without node 1, so
-// node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3 and joins node 1, which still
-// considers itself the tie breaker.
+// Quorate avoids two behaviors of corosync that can make two partitions quorate at once. First,
+// corosync rounds down when it halves an odd number of votes. Second, each corosync node uses the
+// tie breaker that it remembers, which may be outdated. For example, node 1 is cut off from a
+// four-node cluster, and node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3 and joins
+// node 1, which still considers itself the tie breaker.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }

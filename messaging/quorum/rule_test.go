@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A reload adds nodes 5 and 6 to a cluster of four. Node 1 fails before they start. The expected
-// votes have never been lowered. The control has no auto_tie_breaker.
-func TestAddedNodesCountTowardAMajority(t *testing.T) {
+// A reload adds nodes 5 and 6 to a cluster of four, and node 1 fails before the new nodes start.
+// Once they have started, the five running nodes must be quorate. The subtest "fault" uses
+// auto_tie_breaker, and the subtest "control" does not.
+func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	for name, tieBreaker := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
 			b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
@@ -36,10 +37,11 @@ func TestAddedNodesCountTowardAMajority(t *testing.T) {
 	}
 }
 
-// Nodes 1, 2 and 3 run an older release. Nodes 2, 3 and 4 lose node 1, and the older nodes make
-// node 2 the tie breaker at once, so nodes 2 and 3 stay quorate by themselves. Node 4 counts the
-// votes of that ring too, but is cut off before it sends its proposal. It then joins node 1.
-func TestUpgradedNodeDoesNotUseAReplacedTieBreaker(t *testing.T) {
+// Node 4 runs this release, and nodes 1, 2 and 3 run an older one. Node 1, the tie breaker, is cut
+// off. Nodes 2 and 3 immediately make node 2 the tie breaker. Node 4 is then cut off too, before it
+// can propose the new tie breaker, and joins node 1. Nodes 1 and 4 must not be quorate, because
+// nodes 2 and 3 are.
+func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
 			b := newTestCluster()
@@ -68,7 +70,8 @@ func TestUpgradedNodeDoesNotUseAReplacedTieBreaker(t *testing.T) {
 	}
 }
 
-// weighted returns the configuration of a node in a cluster where node i+1 has the votes at index i.
+// The weighted function returns one node's configuration for a cluster with the given votes. The
+// first number is the votes of node 1, the second is those of node 2, and so on.
 func weighted(self messaging.NodeID, votes ...uint32) Config {
 	cfg := Config{Self: self, Votes: votes[self-1], NodeVotes: map[messaging.NodeID]uint32{}}
 	for i, v := range votes {
@@ -78,8 +81,9 @@ func weighted(self messaging.NodeID, votes ...uint32) Config {
 	return cfg
 }
 
-// A reload moves two votes from node 3 to node 1. Node 3 stops receiving messages at each possible
-// point: before the reload, before the proposal, or before one of the three confirmations.
+// A reload moves two votes from node 3 to node 1, and node 3 is cut off during the change. The test
+// tries each possible moment for that: before the reload, before the proposal, and before each of
+// the three confirmations.
 func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	const messages = 5
 	for received := range messages + 1 {
@@ -103,8 +107,9 @@ func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	}
 }
 
-// Node 3 applies a reload that the other nodes already run. The old votes must not outlast that.
-func TestMissedReloadOfVotesLeavesNoOldRule(t *testing.T) {
+// Node 3 has an outdated configuration, and reloads the one that the other nodes already use.
+// Afterward, its quorum rule must contain the new votes.
+func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, weighted(1, 3, 1, 1), 1)
 	b.start(t, weighted(2, 3, 1, 1), 2)
@@ -117,7 +122,7 @@ func TestMissedReloadOfVotesLeavesNoOldRule(t *testing.T) {
 }
 
 // A reload adds nodes 5 and 6 to the nodelist. Their votes count as soon as they start.
-func TestListedNodesCountTowardAMajority(t *testing.T) {
+func TestNodesAddedToNodelistCountTowardQuorum(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3, 4}
 	config := func(id messaging.NodeID, count int) Config {
 		cfg := weighted(id, []uint32{1, 1, 1, 1, 1, 1}[:count]...)

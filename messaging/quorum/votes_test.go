@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// If a node's Info is missing, the node contributes no votes. It must still remember how
-// many votes it has.
+// A node counts no votes for another member whose Info is missing. If its own Info is missing, it
+// must still remember its votes, so that it can announce them next time.
 func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})

@@ -74,7 +74,7 @@ const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
 
 // interruptionTest is the -run pattern for the test that interrupts a cluster while it changes its
 // quorum rule.
-const interruptionTest = "^TestInterruptedChangesNeverLeaveTwoQuorums$"
+const interruptionTest = "^TestInterruptedRuleChangesNeverLeaveTwoQuorums$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -163,7 +163,7 @@ var mutants = []mutant{
 	{"a request may cause a loss of quorum", "quorum/requests.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {", "if false {", "requests keep quorum", ""},
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
-	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangesDoNotShortenLeaseWait$"},
+	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangesDoNotShortenWaitForLeaseExpiry$"},
 	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "lease", ""},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++", "			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 )
 
-// The magic string and the size of a quorum disk. They are copied from the quorum disk
-// package, which this layer may not import.
+// These constants are the magic string and the size of a quorum disk. They are copied from package
+// messaging/qdevice/disk, because the agents layer may not import that package.
 const (
 	quorumMagic = "QUORATE-QDISK\n"
 	quorumSize  = 386 * 4096
@@ -71,7 +71,7 @@ func (d *device) detectLayout(block bool) error {
 	return err
 }
 
-// read returns the header and the first slots of the disk.
+// The read method returns the bytes of the disk's header and of the given number of slots after it.
 func (d *device) read(slots int) ([]byte, error) {
 	b := alignedBuffer(sbd.Size(slots, d.sector))
 	_, err := d.ReadAt(b, d.base)
@@ -88,8 +88,8 @@ func (d *device) write(w sbd.Write) error {
 	return err
 }
 
-// readTable reads and parses a disk. It opens the disk read-only, because udev probes a device
-// whenever a writer closes it.
+// readTable reads and parses a disk. It opens the disk read-only, because closing a device that was
+// open for writing makes udev probe the device again.
 func readTable(path string, slots int) (sbd.Table, error) {
 	d, err := open(path, os.O_RDONLY)
 	if err != nil {

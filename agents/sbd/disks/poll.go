@@ -23,8 +23,8 @@ const (
 	maxClaims = 8
 )
 
-// A Turn holds the result of reading a disk once. The disk is not read again until the
-// receiver calls [Turn.Then].
+// A Turn holds the result of reading a disk once. The disk is not read again until the code that
+// received the Turn calls [Turn.Then].
 type Turn struct {
 	sbd.Reading
 	next chan<- pollInstruction
@@ -35,8 +35,8 @@ type pollInstruction struct {
 	pause time.Duration
 }
 
-// The Then method resumes the goroutine that polls the disk. The goroutine writes w to the disk
-// unless w is nil. It then sleeps for the duration pause and reads the disk again.
+// The Then method resumes the goroutine that polls the disk. The goroutine first performs the given
+// write, if there is one. It then sleeps for the given time and reads the disk again.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- pollInstruction{w, pause} }
 
 // Poll repeatedly reads a node's slot on each device until ctx is done.
@@ -106,7 +106,8 @@ func Send(ctx context.Context, c clock.Clock, s sbd.Settings, to string, m sbd.M
 	}
 }
 
-// Tables reads each device once and returns a table or an error for each.
+// The Tables function reads each device once. For each device, it returns either the header and
+// slots or an error.
 func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

@@ -97,12 +97,13 @@ func (c *Client) Observe(v engine.ArbiterView) {
 	}
 }
 
-// VoteExpired reports whether the server may have given this node's vote to another partition. It
-// reads the clock directly, because the client's timers fire late after the process has been
-// paused.
+// VoteExpired reports whether this node's vote has expired, in which case the server may have given
+// it to another partition. The method reads the clock instead of relying on a timer, because timers
+// fire late after the process has been paused.
 func (c *Client) VoteExpired() bool { return int64(c.cfg.Clock.Now()) >= c.expiry.Load() }
 
-// Connection events that Run handles. Each carries its connection's generation.
+// These types are the connection events that the Run method handles. Each carries the generation
+// number of its connection, so that events from an earlier connection can be ignored.
 type (
 	dialed struct {
 		gen  uint64

@@ -42,7 +42,8 @@ type testServer struct {
 	paused atomic.Int64 // how far the clients' clocks have jumped ahead
 }
 
-// A jumpingClock imitates a pause: its time jumps ahead, and its timers have not fired yet.
+// A jumpingClock simulates a process that has just resumed from a pause. The time has jumped ahead,
+// but the timers have not fired yet.
 type jumpingClock struct {
 	clock.Clock
 	ahead *atomic.Int64
@@ -214,7 +215,7 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	awaitVotes(t, l, 3)
 	quorate := quorumChecker(t, l)
 
-	// After a split, the lower node wins the tie and must never lose quorum.
+	// After a split, the node with the lower ID wins the tie and must never lose quorum.
 	lost := make(chan bool, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
@@ -255,8 +256,8 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
-	// When the server returns, it gives the vote either to the first node that connects or
-	// to the tie breaker node.
+	// When the server is back, exactly one node must become quorate. That may be the node that
+	// connects first or the tie breaker node.
 	s.start(s.addr)
 	awaitAnyQuorate(t, l)
 	if quorate(1) == quorate(2) {

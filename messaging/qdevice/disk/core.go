@@ -38,8 +38,8 @@ type Config struct {
 // calls this T.
 func (c *Config) leaseDuration() time.Duration { return c.Interval * time.Duration(c.Misses) }
 
-// maxIOTime returns the longest time that a disk write may take. The package comment calls
-// this D.
+// maxIOTime returns the time limit for a disk write. A slower write counts as failed. The package
+// comment calls this limit D.
 func (c *Config) maxIOTime() time.Duration { return c.leaseDuration() / 4 }
 
 // takeoverDelay returns how long a node must see the leader block unchanged before taking
@@ -53,7 +53,7 @@ func (c *Config) takeoverDelay() time.Duration {
 // over, on a disk that responds quickly.
 func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.maxIOTime() + 6*c.Interval }
 
-// An Event is one input: *Ring, *Checked, *Read, *Wrote, *Ticked.
+// An Event is one input of the state machine: *Ring, *Checked, *Read, *Wrote or *Ticked.
 type Event interface{ event() }
 
 // A Ring event reports a new membership.
@@ -93,7 +93,7 @@ func (*Ticked) event()  {}
 // perform writes in order, and report the result of each write before the next read.
 type Action interface{ action() }
 
-// Write writes one block to the disk.
+// A Write action writes one block to the disk.
 type Write struct {
 	Block int
 	Data  []byte
@@ -108,7 +108,7 @@ type Vote struct {
 	Cast bool
 }
 
-// Notice is a log message.
+// A Notice action asks the caller to log a message.
 type Notice struct {
 	Warn bool
 	Text string
@@ -158,8 +158,8 @@ type blockState struct {
 	raw     fingerprint // fingerprint of the block's bytes
 	rec     record
 	ok      bool
-	since   time.Duration // end of the read that first showed this value
-	trusted time.Duration // start of the last read before this value appeared
+	since   time.Duration // end of the read that first returned this content
+	trusted time.Duration // start of the read before that one
 	changed bool          // the value is known to have been written recently
 }
 
@@ -209,9 +209,9 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 // Deadline returns the time at which the caller must send the next [Ticked] event. The
 // result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// A node keeps the quorum of its old ring until it learns whether the new ring has the disk's
-	// vote. Keeping quorum is safe only while the node reads the disk often enough to notice a new
-	// leader.
+	// After a ring change, a node keeps its old quorum until it learns whether the new ring has the
+	// disk's vote. That is safe only while the node reads the disk often enough to notice a new
+	// leader, so the wait has a deadline too.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case c.cast, waits && c.leading:
@@ -400,8 +400,8 @@ func (c *Core) isSlotFresh(i int) bool {
 	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.leaseDuration()
 }
 
-// isOutnumbered reports whether a larger partition with passing heuristics is writing to
-// the disk.
+// isOutnumbered reports whether another partition is larger than this node's. It considers only
+// partitions with a node that is still writing its slot and whose heuristics pass.
 func (c *Core) isOutnumbered() bool {
 	own := c.toBitmap(c.ring.Members)
 	for i := range c.slots {
@@ -413,9 +413,10 @@ func (c *Core) isOutnumbered() bool {
 	return false
 }
 
-// mayBeOutnumberedSoon reports whether nodes that have not noticed the split yet could form a larger
-// partition than this node's. A leader that used the vote now could fence those nodes, and they would
-// lose quorum, just before the leader resigns. The wait ends in time for a vote within [Config.Failover].
+// mayBeOutnumberedSoon reports whether nodes that have not noticed the split yet could form a
+// larger partition than this node's. If so, the leader waits before it uses the disk's vote.
+// Otherwise it could take quorum from those nodes and fence them, only to resign a moment later.
+// The wait is limited, so that the vote is still cast within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -501,7 +502,8 @@ func (c *Core) decideVote() {
 	if c.evicted && !was {
 		c.emit(&Notice{Warn: true, Text: "evicted by the leader of the disk", Args: []any{"node", l.rec.Node}})
 	}
-	// A leader that has just merged with this node has not refused it the vote.
+	// Right after a merge, the leader block still describes the leader's previous ring. This node's
+	// absence from that ring does not mean that the leader refuses it the vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:
@@ -550,5 +552,5 @@ func (c *Core) Status(now time.Duration) Status {
 	return s
 }
 
-// Used returns the number of blocks used by a cluster of the given size.
+// The Used function returns the number of disk blocks that a cluster of the given size needs.
 func Used(nodes int) int { return firstSlot + min(nodes, MaxNodes) }

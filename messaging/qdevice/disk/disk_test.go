@@ -240,7 +240,8 @@ func (w *simulation) startNextWrite(s *simNode, now time.Duration) {
 	w.late = append(w.late, l)
 }
 
-// applyDueWrites applies the writes that are due to the disk.
+// applyDueWrites completes the pending writes whose time has come, by copying their data to the
+// disk.
 func (w *simulation) applyDueWrites() {
 	w.late = slices.DeleteFunc(w.late, func(l pendingWrite) bool {
 		if w.now < l.at {
@@ -328,8 +329,8 @@ func (w *simulation) run(d time.Duration) {
 	}
 }
 
-// At most one partition may have the vote, even if the disk is slow and tears, fails or
-// delays writes, and nodes are partitioned, paused or fail their heuristics.
+// At most one partition may have the disk's vote, whatever faults occur. Disk writes may be slow,
+// fail or complete only partly. Nodes may be partitioned or paused, and their heuristics may fail.
 func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 	runSeeds(t, 300, func(w *simulation) {
 		w.populate(w.randomBetween(2, 4))
@@ -343,9 +344,9 @@ func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 	})
 }
 
-// Once the faults stop, all nodes of exactly one partition must get the vote within a
-// time based on Failover.
-func TestHealthyDiskElectsALeader(t *testing.T) {
+// Once the faults stop, exactly one partition must get the disk's vote on all its nodes. The time
+// limit is about three times Config.Failover.
+func TestLeaderIsElectedOnceFaultsStop(t *testing.T) {
 	runSeeds(t, 100, func(w *simulation) {
 		w.populate(w.randomBetween(2, 4))
 		for range w.randomBetween(0, 10) {
@@ -376,7 +377,7 @@ func TestHealthyDiskElectsALeader(t *testing.T) {
 
 // When the leader dies, the other node must get the vote within Failover, but not
 // before the leader's lease has expired.
-func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
+func TestSurvivorGetsVoteAfterLeaseExpires(t *testing.T) {
 	runSeeds(t, 50, func(w *simulation) {
 		w.populate(2)
 		w.calm = true
@@ -400,10 +401,10 @@ func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
 	})
 }
 
-// A leader dies while one of its writes is still in flight. A follower in the same
-// partition reads the disk just before another partition claims the leadership. The
-// delayed write then arrives, and the follower reads the disk again. The follower now sees
-// a new value from the old leader, but must not get the vote.
+// A delayed write from a dead leader must not renew its lease. The leader dies while a write is in
+// flight. A follower in its partition reads the disk, and then another partition claims the
+// leadership. After that, the delayed write reaches the disk. The follower's next read looks as if
+// the old leader were alive, but the follower must not get the vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	runSeeds(t, 50, func(w *simulation) {
 		w.populate(4)

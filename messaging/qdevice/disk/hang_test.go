@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// A node must lose the disk's vote quickly if its access to the disk hangs. Until the vote
-// is decided, the node keeps the quorum of its old ring and keeps feeding its watchdog.
+// An isolated node whose disk hangs must quickly conclude that it does not have the disk's vote.
+// Speed matters because, until then, the node keeps the quorum of its old ring and keeps feeding
+// its watchdog.
 func TestIsolatedNodeLosesVoteWhenDiskHangs(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.calm = true

@@ -79,8 +79,8 @@ type record struct {
 	Evicted bitmap // leader block only
 }
 
-// content encodes a record with its header. The result is the start of a disk block, whose
-// remainder consists of zeros and a checksum.
+// The content method returns the encoded header and record, which form the start of a disk block.
+// It omits the rest of the block, which consists of zeros and a checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer
 	b.WriteString(magic)
@@ -91,7 +91,7 @@ func (r *record) content(cluster string) []byte {
 	return b.Bytes()
 }
 
-// encode returns the block of a record.
+// encode returns a complete disk block that contains the record.
 func (r *record) encode(cluster string) []byte {
 	out := make([]byte, BlockSize)
 	copy(out, r.content(cluster))

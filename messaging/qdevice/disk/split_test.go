@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// The other nodes keep writing their slots, but never form a new ring.
-func TestIsolatedLeaderWaitsForTheOtherNodesNoLongerThanAFailover(t *testing.T) {
+// The leader is cut off from two nodes that keep writing their slots but never form a new ring. It
+// must wait for them at first, because they may outnumber it, but must use the disk's vote within
+// Config.Failover.
+func TestIsolatedLeaderUsesDiskVoteWithinFailoverTime(t *testing.T) {
 	runSeeds(t, 3, func(w *simulation) {
 		w.calm = true
 		w.populate(3)

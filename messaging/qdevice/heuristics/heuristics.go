@@ -20,8 +20,8 @@ import (
 // MaxChecks is the maximum number of checks in one run.
 const MaxChecks = 32
 
-// A Check is one heuristic: either a program with its arguments, or a list of addresses
-// of which one must answer.
+// A Check is one heuristic. It is either a program to run, with its arguments, or a list of
+// addresses to ping. At least one of the addresses must answer.
 type Check struct {
 	Name  string
 	Argv  []string

@@ -83,7 +83,8 @@ func TestAllChecksMustPass(t *testing.T) {
 
 // A program that hangs must fail at the timeout and be killed along with its children.
 func TestHungCheckIsKilledAtTimeout(t *testing.T) {
-	// The script's child holds a pipe open, so the pipe reaches its end only when the child has died.
+	// The script's child process holds a pipe open, so reading the pipe returns EOF only after the
+	// child has died.
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
 		t.Fatal(err)
@@ -120,7 +121,7 @@ func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 	}
 }
 
-func TestUnreachableAddressFailsEchoRequest(t *testing.T) {
+func TestPingFailsForUnreachableAddress(t *testing.T) {
 	// Never unlock the thread. Go then destroys the thread when the test ends, which also removes
 	// the thread's network namespace.
 	runtime.LockOSThread()

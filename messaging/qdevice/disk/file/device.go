@@ -33,8 +33,8 @@ type Config struct {
 	// Timeout is how long the engine keeps the device's vote without a renewal. The device renews
 	// the vote every Timeout/2.
 	Timeout time.Duration
-	// Checks lists the heuristics. They run at the interval CheckEvery, with the timeout
-	// CheckLimit. If the list is empty, the heuristics count as passed.
+	// The Checks field lists the heuristics. CheckEvery is the time between two runs, and
+	// CheckLimit is the timeout of a run. If the list is empty, the heuristics count as passed.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock

@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package file runs the quorum disk of package disk on a file or block device, as a
-// quorum device of the engine.
+// Package file implements a quorum disk on a file or block device. It runs the state machine of
+// package disk, and serves as the messaging engine's quorum device.
 //
-// It uses two goroutines. One owns the core and the timers, and withdraws the vote on
-// time whatever the disk does. The other performs the I/O, with O_DIRECT if possible,
-// and may block for as long as the disk hangs.
+// It uses two goroutines. One owns the state machine and the timers, and withdraws the vote on time
+// even if the disk hangs. The other performs the I/O, with O_DIRECT if possible, and may block for
+// as long as the disk hangs.
 package file

@@ -140,7 +140,7 @@ func (b *testCluster) entry(t *testing.T, id messaging.NodeID, key string) strin
 	return list[0].Value
 }
 
-func TestOnlyTheLeadersPartitionGetsTheDiskVote(t *testing.T) {
+func TestOnlyPartitionWithLeaderGetsDiskVote(t *testing.T) {
 	b := newTestCluster(t, 2, 1)
 	b.awaitVotes(t, 1, 3)
 	b.awaitVotes(t, 2, 3)
