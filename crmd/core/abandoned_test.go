@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster in which a fence device has just switched off the DC. The
-// fencing began while the DC's node was cut off by a network partition. The partition healed while
-// the device was running, and the target became the DC again. The device reports its result 20 s
-// after it has acted.
+// abandonFencing returns a cluster in which a fence device has just switched off the DC's node. The fencing began
+// while a partition isolated that node. The partition healed while the device was running, so the node became the DC
+// again and the fencing was abandoned. The device reports its result 20 s after it has acted.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = newCluster(t, 2, 3, fencedConfig())

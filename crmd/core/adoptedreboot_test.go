@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// A node with two power supplies boots as soon as the first one is switched on again. If it then becomes the DC, it
-// knows only the last step of its own fencing. That step does not show which boot was switched off.
-func TestRebootedNodeSurvivesAdoptingItsOwnFencing(t *testing.T) {
+// A node with two power supplies boots as soon as the first supply is switched on again. If the node then becomes the
+// DC, it takes over its own unfinished fencing. It knows only the last step of that fencing, so it cannot tell
+// whether the fencing ended its current boot or an earlier one.
+func TestRebootedNodeSurvivesTakingOverItsOwnFencingAsDC(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,
 		"<constraints/>", `<constraints/>

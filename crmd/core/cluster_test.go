@@ -221,7 +221,7 @@ func TestAllNodesMayShutDownAtOnce(t *testing.T) {
 	}
 }
 
-func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
+func TestNodeWithoutDCStopsItsOwnResources(t *testing.T) {
 	c := formedCluster(t, 72, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -296,7 +296,7 @@ func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 
 // A node that joins a new DC reports its operation history, and the CIB shows that history a little
 // later. An operation result that arrives in between must not be lost.
-func TestAResultDuringAJoinIsNotLost(t *testing.T) {
+func TestResultThatArrivesDuringJoinIsNotLost(t *testing.T) {
 	here := ""
 	for _, r := range all {
 		here += fmt.Sprintf(`<rsc_location id="l%s" rsc="%s" node="node3" score="1000"/>`, r, r)

@@ -10,13 +10,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// What a controller knows about absent nodes is valid only as long as it takes part in every
-// quorum. Never seeing a loss of quorum does not prove that: a machine that was paused goes from one
-// quorate ring straight to the next, although the other nodes formed a quorum in between.
+// While a controller is outside the quorate partition, an absent node can join that partition and start resources.
+// The controller must therefore distrust its records of absent nodes after it has missed a quorum. It can miss a
+// quorum without noticing any loss of quorum: a paused machine goes from one quorate ring straight to the next,
+// although the other nodes may have formed a quorum in between.
 
-// keptQuorum reports whether the nodes that are known to have stayed with this one during a change of
-// the ring have quorum by themselves. Only the process group shows whether a node has been in another
-// ring meanwhile, so a node without a controller is ignored.
+// keptQuorum reports whether this node had quorum throughout a change of the ring. It counts only the votes of nodes
+// that are known to have stayed with this node. A node without a controller is ignored, because only the process
+// group reveals whether a node has been in another ring meanwhile.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -44,8 +45,8 @@ func (c *Core) noteMissedQuorum() {
 	}
 }
 
-// distrustRecords makes the CIB the authority on which nodes are down. The CIB of another partition may
-// have arrived already, so the records are compared with it at once.
+// distrustRecords marks this controller's node records as unverified, so that the CIB decides which nodes are down.
+// It compares the records with the CIB at once, because another partition's CIB may have arrived already.
 func (c *Core) distrustRecords() {
 	c.view.Nodes.Distrust()
 	if c.view.Root != nil {

@@ -33,11 +33,11 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is this controller's uptime when it cast the latest vote that the group has delivered.
-	// No later message was delivered anywhere before that time. The time at which a message is read
-	// proves no such thing, because the controller may be working through a backlog.
+	// votedAfter is this controller's uptime when it cast its most recently delivered vote. No message that follows
+	// the vote was delivered anywhere before that time, so votedAfter limits the age of such a message. The time at
+	// which a message is read says nothing about its age, because the controller may have a backlog.
 	votedAfter time.Duration
-	// replacesDCUntil is the end of this node's latest attempt to take the role from a DC of an older release.
+	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
 	replacesDCUntil time.Duration
 }
 

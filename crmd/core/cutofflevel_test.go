@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// cutOffNode3 starts a cluster and lets it fence node3 while that node runs r0 without a controller. The
-// resource then prefers node1.
+// cutOffNode3 starts a cluster, kills the controller of node3 and isolates that node while it runs r0. It waits until
+// node3 has been fenced, and then makes r0 prefer node1.
 func cutOffNode3(t *testing.T, config string) (*cluster, *simNode) {
 	t.Helper()
 	c := newCluster(t, 2, 3, config).bootAndSettle()
@@ -37,7 +37,7 @@ func harmlessConfig(level string) string {
 	return strings.Replace(powerAndDiskConfig(level), "fence_sim", harmlessAgent, 1)
 }
 
-func TestLevelCutsOffWhateverTheOrderOfItsDevices(t *testing.T) {
+func TestFencingLevelCutsNodeOffRegardlessOfDeviceOrder(t *testing.T) {
 	for _, level := range []string{"port,fence", "fence,port"} {
 		t.Run(level, func(t *testing.T) {
 			c, n := cutOffNode3(t, harmlessConfig(level))
@@ -46,8 +46,8 @@ func TestLevelCutsOffWhateverTheOrderOfItsDevices(t *testing.T) {
 	}
 }
 
-func TestClientsPowerOnDoesNotEndACutOff(t *testing.T) {
-	// The power switch is the second level. It alone can run "on" for an absent node.
+func TestNodeStaysCutOffWhenClientPowersItOn(t *testing.T) {
+	// The power switch forms the second fencing level. It is the only device that can run "on" for an absent node.
 	config := strings.NewReplacer(
 		"fence_port", "fence_disk",
 		"</fencing-topology>", `<fencing-level id="l2" target-pattern="node.*" index="2" devices="fence"/></fencing-topology>`,
@@ -78,7 +78,7 @@ func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
 }
 
 // Without provides=unfencing, only an administrator unfences nodes.
-func TestClientsUnfencingOfAMemberEndsACutOff(t *testing.T) {
+func TestMemberIsNoLongerCutOffAfterClientUnfencesIt(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off"})

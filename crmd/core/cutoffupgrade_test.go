@@ -16,7 +16,7 @@ import (
 // it. That release writes no cut_off attribute, and its fencing history lists no cut-off nodes.
 // The other nodes are then upgraded one at a time. When the stack of node3 starts again, the machine
 // must reset itself instead of being unfenced.
-func TestNodeCutOffBeforeAnUpgradeIsNotUnfencedWithRunningServices(t *testing.T) {
+func TestUpgradeDoesNotUnfenceNodeThatStillRunsServices(t *testing.T) {
 	for name, upgraded := range map[string][]int{"control without an upgrade": nil, "all peers upgraded": {0, 1, 3, 4}} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 986, 5, withStorageFencing(preferNode(fencedConfig(), "node3", "r0"))).bootAndSettle()

@@ -75,8 +75,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusableNames returns a space-separated list of the daemons whose outage has reached the time
-// limit. It considers only the daemons that the caller lists.
+// unusableNames returns the names of those given daemons whose outage has reached the time limit. The names are
+// separated by spaces.
 func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -200,10 +200,9 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. The
-// controller also exits, in case the DC cannot fence the node. Exiting alone is not enough, because
-// a crashing daemon may work between its crashes. The restarted controller would then rejoin before
-// the node counts as lost.
+// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. In case the DC cannot fence
+// the node, the controller also exits a little later. Exiting alone would not be enough: if the daemon works between
+// its crashes, the restarted controller would rejoin before the node counts as lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The source's history is the only sign that the resource may run on the target. The loss of that
-// history must not turn the target into a node that has shut down with nothing active.
+// The target of a migration shuts down in maintenance mode. Only the history of the source node shows that the
+// resource may run on the target. If that history is lost, the cluster must not conclude that the target is idle.
 func TestDepartedMigrationTargetIsFencedAfterTheStatusSectionIsErased(t *testing.T) {
 	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestNodeLeavingActiveResourcesIsFencedAfterMaintenance(t *testing.T) {
+func TestNodeThatLeftWithActiveResourcesIsFencedAfterMaintenance(t *testing.T) {
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", "true")

@@ -62,7 +62,7 @@ func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 }
 
 // The node sets its shutdown attribute again if it is lost, for example because the CIB was replaced.
-func TestALostShutdownRequestIsRepeated(t *testing.T) {
+func TestLostShutdownRequestIsRepeated(t *testing.T) {
 	c := formedCluster(t, 770, unfencedConfig())
 	for _, r := range all {
 		c.slow[r+" stop"] = 2 * time.Second

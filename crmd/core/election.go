@@ -66,8 +66,8 @@ func (c *Core) ownVote() *wire.Vote {
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
 		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
 	}
-	// The election prefers the controller with the longest uptime. A node that should not be the
-	// DC therefore reports no uptime, which controllers of every release understand.
+	// The controller with the longest uptime wins the election. To avoid the DC role, a node therefore reports an
+	// uptime of zero. This method works with controllers of every release.
 	switch why := c.unfitReason(); why {
 	case "":
 	case reasonRecentOutage:
@@ -158,8 +158,8 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 // has ended. Such a node still ranks above nodes that have a current problem.
 const reasonRecentOutage = "one of its daemons was unusable recently"
 
-// reasonLeaving is the reason that a node gives while it leaves or stops its resources on its own.
-// Such a node would do none of the DC's work, so it ranks below all others.
+// reasonLeaving is a node's reason for avoiding the DC role while it is leaving, or is stopping its resources without
+// a DC. Such a node would do none of the DC's work, so it ranks below all other nodes.
 const reasonLeaving = "it is leaving the cluster"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
@@ -203,8 +203,8 @@ func (c *Core) handOver() {
 	}
 }
 
-// proceedAsDC does the DC's work. A node that is stopping its resources on its own does none, and
-// keeps trying to hand over the role instead.
+// proceedAsDC does the DC's pending work. If this node is stopping its resources on its own, the method tries to hand
+// over the DC role instead.
 func (c *Core) proceedAsDC() {
 	switch {
 	case !c.node.Leaving():
@@ -247,15 +247,16 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 	}
 }
 
-// With fencing and no-quorum-policy=freeze, a node without quorum starts nothing. The scheduler of an older release
-// does not know that: it would stop a resource in order to move it to such a node. Under those settings, an upgraded
-// node therefore takes the DC role from an older one. It does so through its vote, which all releases rank alike.
+// An upgraded node takes the DC role from a node of an older release if fencing is enabled and no-quorum-policy is
+// "freeze". With those settings, a node without quorum starts nothing, but an older scheduler would still stop a
+// resource in order to move it to such a node. The upgraded node wins the election by casting a vote that all
+// releases rank first.
 
 const (
-	// frozenMovesSince is the first protocol version whose DC moves nothing in a frozen partition.
+	// frozenMovesSince is the first protocol version in which a DC does not move resources within a frozen partition.
 	frozenMovesSince = 3
-	// preferredFeatureSet ranks a vote above those with a real feature set, because the lowest one wins.
-	// Only the election reads it. A join request carries the real value.
+	// preferredFeatureSet is a fake feature set that makes a vote win, because the election prefers the lowest
+	// feature set. It appears only in votes. A join request carries the real feature set.
 	preferredFeatureSet = "0"
 )
 
@@ -270,14 +271,15 @@ func (c *Core) followsOlderDC() bool {
 	return c.dc == nil && version > 0 && version < frozenMovesSince
 }
 
-// preferOverOlderReleases adjusts this node's vote. The preference outlasts the round, because a DC that leaves
-// is replaced on the basis of the same votes.
+// preferOverOlderReleases changes this node's vote so that it beats the votes of older releases, if the configuration
+// requires that. The change still matters after the election: when the DC leaves, the same votes decide its
+// successor.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
 	// A node that has just booted is often the DC of its own ring. It must not interrupt the cluster's DC.
 	isNewcomer := c.dc != nil && !c.view.Settled
 	if !isNewcomer && c.outranksOlderReleases() {
 		vote.FeatureSet = preferredFeatureSet
-		// Only another incumbent can beat an incumbent.
+		// The election favors the current DC, so a vote can beat the DC's vote only if it also claims the role.
 		vote.DC = vote.DC || c.followsOlderDC() && c.view.Now.Mono < c.replacesDCUntil
 	}
 }

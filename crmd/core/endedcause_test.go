@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A node without quorum orders its own fencing. Quorum returns during the device's delay.
+// A node without quorum begins to fence itself. Quorum returns while the fence device is waiting for its delay.
 func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
@@ -23,7 +23,8 @@ func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 	c.wantFencings(survivor.name, 0)
 }
 
-// A lost node returns while the device hangs, and then shuts down cleanly. The next attempt has no cause.
+// A lost node returns while the fence device hangs, and then shuts down cleanly. There is then no reason to retry the
+// fencing.
 func TestNodeThatReturnedAndShutDownIsNotFenced(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	dc := c.dc()

@@ -15,11 +15,12 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// noteEvacuationProgress extends the evacuation of a node that still has resources, provided that operations are
-// running or have completed. Operations on other nodes count, because the node's stops may be ordered after them.
+// noteEvacuationProgress restarts the timeout of a node's evacuation if the node still has resources and the cluster
+// is making progress. Progress means that an operation is running or has completed. Operations on other nodes count
+// too, because the node's stops may have to wait for them.
 //
-// The node's own operations are taken from its join report. Its history in the CIB could show an operation as
-// pending forever, if each controller dies before it can write.
+// The node's own operations are taken from its join report, not from the CIB. If each of its controllers dies before
+// it can write, the CIB shows an operation as pending forever.
 func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	v := c.view
 	if !v.Record(n).Evacuating() || !c.mayRun(n.UUID()) {
@@ -51,8 +52,9 @@ func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	}
 }
 
-// noteImmovableResources extends the evacuation of a node whose resources the DC has decided to leave in place,
-// for example because they are unmanaged or blocked. An idle DC shows that the node holds up no recovery.
+// noteImmovableResources restarts the timeout of a node's evacuation if the DC is idle although the node still has
+// resources. The DC has then decided to leave those resources in place, for example because they are unmanaged or
+// blocked. The node is thus not delaying any recovery.
 func (c *Core) noteImmovableResources() {
 	v := c.view
 	for _, n := range v.Peers.All() {

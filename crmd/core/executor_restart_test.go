@@ -31,7 +31,7 @@ func slowR0(action string) string {
 	return strings.Replace(preferNode(fencedConfig(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
-func TestControllerRestartAndRefreshDuringAStartCauseNoFencing(t *testing.T) {
+func TestNoFencingAfterControllerRestartAndRefreshDuringStart(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
 	c.crashResource("r0")
@@ -42,7 +42,7 @@ func TestControllerRestartAndRefreshDuringAStartCauseNoFencing(t *testing.T) {
 	c.runWithoutFencing(9 * time.Minute)
 }
 
-func TestControllerAndExecutorCrashesDuringAStopCauseNoFencing(t *testing.T) {
+func TestNoFencingWhenControllerAndExecutorCrashDuringStop(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
 	c.slow["r0 stop"] = 2 * time.Minute
 	c.setAttr("node3", "standby", "on")

@@ -116,7 +116,7 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// With these random seeds, the fence device acts after the DC that ordered it has lost its role.
+// With these random seeds, a DC requests a fencing and loses its role before the fence device acts.
 func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))

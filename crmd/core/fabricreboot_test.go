@@ -39,7 +39,7 @@ func TestDelayedStorageFencingIsCanceledAfterAReboot(t *testing.T) {
 
 // A stop fails, and the DC ends up in a minority during the delay of a storage fence device. Only the
 // majority may fence the node.
-func TestMinorityDropsTheDelayedFencingForAFailedStop(t *testing.T) {
+func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 	c := newCluster(t, 1, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	dc := c.dc()
 	other, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
@@ -52,11 +52,12 @@ func TestMinorityDropsTheDelayedFencingForAFailedStop(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// A stop fails, the device hangs, and the DC ends up in a minority. The majority fences the node, which
-// reboots and returns to service. The minority must not cut it off again.
-// With some seeds the target is the majority's DC. It crashes before it has handed over that role, so the majority
-// loses quorum before any DC has recorded the fencing. The node's return restores the quorum, and the DC must
-// then wait for the node's controller instead of acting on the failed stop of the earlier boot.
+// A stop fails, the fence device hangs, and the DC ends up in a minority. The majority fences the node, which reboots
+// and returns to service. The minority must not fence the node again.
+//
+// With some seeds, the fenced node is the majority's DC and crashes before it has handed over that role. The majority
+// then loses quorum before any DC has recorded the fencing. When the node returns and restores quorum, the DC must
+// wait for the node's controller. It must not act on the failed stop from before the reboot.
 func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })

@@ -235,7 +235,7 @@ func TestIsolatedNodeStopsResourcesDuringTheirStart(t *testing.T) {
 	}
 }
 
-func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
+func TestLostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c := formedCluster(t, 982, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.checksInvariants, c.slow["r1 start"] = true, 15*time.Second
@@ -298,7 +298,7 @@ func TestFencingDoesNotStayPendingAfterADCChange(t *testing.T) {
 	}
 }
 
-func TestWatchdogFeedingNeedsQuorumAfterAStackRestart(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeDespiteStackRestart(t *testing.T) {
 	c := formedCluster(t, 988, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node asks for its own fencing after a daemon outage. The node that runs the device ends up in a minority
-// during the delay, and cannot see that the daemon works again.
-func TestMinorityDropsTheDelayedFencingForAnOutage(t *testing.T) {
+// A node asks to be fenced because of a daemon outage. During the fencing delay, the node that runs the fence device
+// ends up in a minority, so it cannot see that the daemon works again.
+func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	n := c.nodeRunning("r1")
 	runner := c.nodes[(n.i+1)%5]
@@ -31,7 +31,8 @@ func TestMinorityDropsTheDelayedFencingForAnOutage(t *testing.T) {
 	c.wantFencings(n.name, 0)
 }
 
-// isolateRunner makes a node run a device with a long delay, and cuts that node off after the order.
+// isolateRunner places a fence device with a long delay on the given node and calls request to cause a fencing. It
+// then isolates that node during the delay.
 func (c *cluster) isolateRunner(runner *simNode, request func()) {
 	c.t.Helper()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))

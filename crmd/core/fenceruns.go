@@ -12,11 +12,12 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// ownRuns returns this node's device runs for its vote, or nil if it has none.
+// ownRuns returns the fence device runs that this node reports in its vote, or nil if it has none.
 //
-// A run keeps its boot ID only if no later boot of the target can have started resources. Either this controller
-// would have met that boot, or the target's quorum would have fenced this node. A controller can survive the
-// latter only if some device leaves its targets running.
+// A run includes the target's boot ID only if the target cannot have rebooted and started resources unnoticed.
+// Normally that holds: either this controller would have seen the new boot, or the target's partition would have
+// fenced this node. It does not hold if a fence device leaves machines running, because this controller could then
+// have survived its own fencing.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

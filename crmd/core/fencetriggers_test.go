@@ -47,7 +47,7 @@ func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 	}
 }
 
-func TestAPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
+func TestPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 	for policy, survives := range map[string]bool{"stop": true, "suicide": false} {
 		c := newCluster(t, 2633, 4, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
 		c.crash(2)

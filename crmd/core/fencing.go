@@ -43,7 +43,7 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 // onFenceEvent records the new state of a fencing operation. It runs on every node.
 func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
-	e = v.VetFencing(e) // The result may have been in transit while this node was away.
+	e = v.VetFencing(e) // The result may be stale if this node was away while it was in transit.
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	news := v.Fences.Record(v.Now.Mono, e)
 	if e.State == fencing.StatePending {

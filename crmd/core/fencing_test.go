@@ -37,7 +37,7 @@ func (c *cluster) isFencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
-// The DC orders its own fencing and is killed before it receives the result.
+// The DC begins its own fencing and is killed before it receives the result.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 500+seed, fencedConfig())

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A DC's writes can reach the CIB after another DC has taken over: they wait for a CIB daemon that hangs,
-// or they are made just as two partitions merge.
+// A DC's writes can reach the CIB after another DC has taken over. This happens if the writes wait for a hung CIB
+// daemon, or if they are made just as two partitions merge.
 
 // formedUnderNode1 returns a cluster in which node1 is the DC and r0 prefers node3.
 func formedUnderNode1(t *testing.T, seed uint64) *cluster {
@@ -31,8 +31,9 @@ func formedUnderNode1(t *testing.T, seed uint64) *cluster {
 // hangTime is how long a CIB daemon hangs. The service manager restarts it before the node would withdraw.
 const hangTime = 14 * time.Second
 
-// fenceNode3WhileTheCIBOfTheDCHangs returns when node3 has rebooted and runs r0 again under another DC. The former
-// DC's record of the fencing is still waiting for its CIB daemon.
+// fenceNode3WhileTheCIBOfTheDCHangs lets the DC fence node3 while the DC's CIB daemon hangs. It returns once node3
+// has rebooted and runs r0 again under another DC. At that point, the former DC's write that records the fencing has
+// not reached the CIB yet.
 func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 	c := formedUnderNode1(t, 2)
 	former, n := c.dc(), c.nodes[2]
@@ -53,7 +54,7 @@ func fenceNode3WhileTheCIBOfTheDCHangs(t *testing.T) *cluster {
 	return c
 }
 
-func TestFormerDCDoesNotMarkALaterBootAsFenced(t *testing.T) {
+func TestFormerDCDoesNotMarkRebootedNodeAsFenced(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(2, time.Hour)
@@ -62,7 +63,7 @@ func TestFormerDCDoesNotMarkALaterBootAsFenced(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, func() bool { return !c.nodes[2].up && c.allRunning() })
 }
 
-func TestFormerDCDoesNotEraseTheAttributesOfALaterBoot(t *testing.T) {
+func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.setAttr("node3", "master-db", "100")
 	if c.runFor(time.Minute); c.attrOf("node3", "master-db") != "100" {
@@ -70,7 +71,7 @@ func TestFormerDCDoesNotEraseTheAttributesOfALaterBoot(t *testing.T) {
 	}
 }
 
-func TestFormerDCDoesNotMarkALaterBootAsFencedWhileItIsLost(t *testing.T) {
+func TestFormerDCDoesNotMarkRebootedNodeAsFencedWhenItIsLostAgain(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)
@@ -80,7 +81,7 @@ func TestFormerDCDoesNotMarkALaterBootAsFencedWhileItIsLost(t *testing.T) {
 	}
 }
 
-func TestDCOfAMinorityDoesNotUndoACleanShutdown(t *testing.T) {
+func TestMinorityDCDoesNotUndoCleanShutdown(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formedUnderNode1(t, seed)
 		alone, stopped := c.nodes[1], c.nodes[2]
@@ -99,7 +100,7 @@ func TestDCOfAMinorityDoesNotUndoACleanShutdown(t *testing.T) {
 	}
 }
 
-func TestRefusedNodeStateDoesNotGetAMemberFenced(t *testing.T) {
+func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
 	for seed := range uint64(3) {
 		c := formedUnderNode1(t, seed)
 		refused := false
@@ -116,7 +117,8 @@ func TestRefusedNodeStateDoesNotGetAMemberFenced(t *testing.T) {
 	}
 }
 
-// The next DC was away when node3 got a new controller, and the DC was never idle after it returned.
+// The future DC is isolated while node3's controller restarts, so it misses the join of node3. After the partition
+// heals, it takes over before the current DC has become idle.
 func TestNewDCKeepsTheAttributesOfANodeWhoseJoinItMissed(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]
@@ -140,7 +142,7 @@ func TestNewDCKeepsTheAttributesOfANodeWhoseJoinItMissed(t *testing.T) {
 	}
 }
 
-func TestOutageDoesNotGetANodeFencedDuringMaintenance(t *testing.T) {
+func TestDaemonOutageCausesNoFencingDuringMaintenance(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	n := c.nodes[2]
 	n.handleEvent(step.CIBLost{})

@@ -11,9 +11,9 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// A node that was shut down boots into a minority, while the majority's poison pill for the other node of
-// that minority is delayed.
-func TestFrozenMinorityMovesNothingToANodeThatTheMajorityConsidersDown(t *testing.T) {
+// Node5 was shut down, and boots into a minority with node4. The majority is fencing node4, but the poison pill is
+// delayed.
+func TestFrozenMinorityMovesNoResourceToNewlyBootedNode(t *testing.T) {
 	for name, boots := range map[string]bool{"control": false, "node boots": true} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fencedConfig(), "no-quorum-policy", "freeze")

@@ -28,7 +28,7 @@ func (c *cluster) awaitRecovery(limit time.Duration) time.Duration {
 	return c.waitFor("recovery", limit, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-func TestFencingRunsADeviceAfterTheHistoryWasCleared(t *testing.T) {
+func TestFenceDeviceStillRunsAfterHistoryWasCleared(t *testing.T) {
 	c := formedCluster(t, 2700, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	for round := 1; round <= 3; round++ {

@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// withAndWithout runs a scenario twice: first as a control, and then with the condition that
-// provokes the bug under test. The second subtest is named after that condition.
+// withAndWithout runs a scenario in two subtests. The first is a baseline. The second adds the condition that
+// provokes the bug under test, and is named after that condition.
 func withAndWithout(t *testing.T, ingredient string, scenario func(t *testing.T, with bool)) {
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
 	t.Run(ingredient, func(t *testing.T) { scenario(t, true) })
 }
 
-func TestStopAfterRefreshDuringPromotionGetsTheOldParameters(t *testing.T) {
+func TestStopUsesOldParametersAfterRefreshDuringPromotion(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

@@ -69,10 +69,9 @@ func TestMemberJoinsAfterItsDeadlineIfFencingFails(t *testing.T) {
 	}
 }
 
-// The DC sends a shutdown order to a controller that has just died. The restarted controller
-// receives the order before it knows which node is the DC, so it ignores the order and keeps
-// running.
-func TestShutdownOrderForAFormerControllerIsForgotten(t *testing.T) {
+// The DC sends a shutdown command to a controller that has just died. The restarted controller receives the command
+// before it knows which node is the DC, so it ignores the command and keeps running.
+func TestShutdownCommandDoesNotApplyToRestartedController(t *testing.T) {
 	c := formedCluster(t, 2, fencedConfig())
 	dc := c.dc()
 	n, sent := c.nodes[(dc.i+1)%3], false

@@ -24,7 +24,7 @@ func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
 		c.view.Fences.ResetFailures(n.Name)
 	}
 	if wasUnconfirmed {
-		c.notifyIfBack(r) // A new boot ID shows that the device rebooted the node, although it never left the ring.
+		c.notifyIfBack(r) // A new boot ID proves a reboot, even if the node never left the ring.
 	}
 	c.reviewReports()
 	c.checkCrashLoop(n)
@@ -50,14 +50,15 @@ func (c *Core) notifyIfBack(r *nodes.Record) {
 	}
 }
 
-// checkCrashLoop begins or ends the crash loop or the evacuation of a node.
+// checkCrashLoop updates whether a node is in a crash loop or is being evacuated.
 func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.updateCrashLoop(n)
 	c.checkCrashLoops()
 }
 
-// checkCrashLoops ends the crash loops and evacuations whose controllers have stayed up. It sets the timer for the
-// first of the others, so that one controller that keeps restarting does not postpone the return of another.
+// checkCrashLoops ends each crash loop or evacuation in which the node's controller has stayed up long enough. It
+// then sets the timer for the earliest remaining deadline. That way, a controller that keeps restarting does not
+// delay the return of another controller.
 func (c *Core) checkCrashLoops() {
 	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
@@ -99,9 +100,9 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins marks all members as joined once the DC is idle. This controller may
-// have missed some joins while it was partitioned. If it later became the DC, it would
-// otherwise consider those nodes absent and delete their transient attributes.
+// noteMissedJoins marks the members as joined once the DC is idle, because this controller may have missed their
+// joins during a partition. Otherwise, if this controller became the DC, it would consider those nodes absent and
+// delete their transient attributes.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return
@@ -117,7 +118,7 @@ func (c *Core) noteMissedJoins() {
 	}
 }
 
-// noteActivation records which nodes may have an active resource after an action.
+// noteActivation records the nodes on which an action may make a resource active.
 func (c *Core) noteActivation(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
 	isProbe := a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0"
@@ -162,9 +163,8 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && c.mayRun(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
-		// A DC of an older release does not clear the cut_off attribute, so the attribute
-		// may be stale. A resource history shows that the node has joined again after it
-		// was cut off.
+		// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the
+		// attribute if the node has a resource history, which proves that the node has rejoined since it was cut off.
 		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
 			r.AwaitsUnfencing = true
 		}

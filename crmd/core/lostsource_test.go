@@ -24,8 +24,8 @@ func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	}
 }
 
-// The migration's source node is the DC. It stops r0 locally, and dies before its order to stop
-// r0 reaches the migration's target.
+// The source node of a migration is the DC. It stops r0 locally, and dies before the target node receives the command
+// to stop r0.
 func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	c := clusterMidMigration(t, "node2")
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {

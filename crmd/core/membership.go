@@ -103,7 +103,8 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
 	r.Depart(in, v.Now.Mono)
 	if r.Is(nodes.Restarting) {
-		// The controller may only have lost its messaging daemon, and then returns with its fence agents.
+		// The controller may only have lost its messaging daemon. If so, it will return, and its fence agents may
+		// still be running.
 		v.Fences.Interrupted(n.Name, v.Now.Mono+v.Cfg.Grace)
 	} else {
 		v.Fences.Lost(n.Name)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The limits on what is tolerated during faults.
+// These constants limit how long the checks tolerate an inconsistency during faults.
 const (
 	// maxUnrecordedTime is how long a resource may run while the CIB shows it as stopped. A
 	// probe may hang for its whole timeout before it corrects the CIB.

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A DC of the second release admits nodes whose attributes name an earlier boot, and leaves that name
-// in place. The attributes that are set afterward must survive the election of an upgraded DC.
+// A DC of the second release does not update a node's boot ID attribute after a reboot, so the node's new attributes
+// seem to belong to an earlier boot. An upgraded DC that is elected later must not delete them.
 func TestAttributesSetUnderAnOlderDCSurviveTheNextDC(t *testing.T) {
 	c, isOlder := newCluster(t, 910, 3, unfencedConfig()), true
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {

@@ -185,8 +185,7 @@ func TestTimedOutProbeRunsOnceMore(t *testing.T) {
 			}
 			c.startRefresh("r0")
 			c.runWithoutFencing(2 * time.Minute)
-			// A probe that never answers may be stuck on a hung resource, so the cluster
-			// stops the resource.
+			// If the probe times out twice, the resource itself may be hung, so the cluster stops it.
 			if stopped := n.lrm.last["r0"] == "stop"; probes != 2 || stopped != hangsAgain {
 				c.fatalf("%d probes; r0 was stopped on node1: %t", probes, stopped)
 			}

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// readmitUnderAnotherDC cuts node5 off while it has no controller. The node is then admitted and unfenced by a DC
-// that started after the fencing, and runs r0. Only the returned witness has seen the fencing.
+// readmitUnderAnotherDC cuts node5 off from its disks while it has no controller. All other controllers but one then
+// restart and forget the fencing. One of them, as the DC, admits and unfences node5, which then runs r0. The function
+// returns the witness, which is the only node that remembers the fencing.
 func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	t.Helper()
 	c = diskCluster(t, 5, "stop")
@@ -37,14 +38,14 @@ func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	return c, witness
 }
 
-// electWitness starts an election after the witness has become fit for the DC role again. The witness then wins
-// as soon as the present DC leaves.
+// electWitness makes the witness the successor of the current DC. It causes an election, so that the witness can vote
+// now that it is fit for the role again. That vote wins as soon as the current DC leaves.
 func (c *cluster) electWitness() {
 	c.killCRM(3, 100*time.Millisecond)
 	c.runFor(5 * time.Second)
 }
 
-func TestEarlierCutOffDoesNotCoverAReadmittedNode(t *testing.T) {
+func TestReadmittedNodeIsFencedAgainWhenItIsLost(t *testing.T) {
 	c, _ := readmitUnderAnotherDC(t)
 	c.electWitness()
 	former := c.dc()
@@ -53,7 +54,7 @@ func TestEarlierCutOffDoesNotCoverAReadmittedNode(t *testing.T) {
 	c.wantFencings("node5", 2)
 }
 
-func TestEarlierCutOffDoesNotStopAReadmittedNode(t *testing.T) {
+func TestReadmittedNodeKeepsItsResourcesDespiteEarlierFencing(t *testing.T) {
 	c, witness := readmitUnderAnotherDC(t)
 	c.electWitness()
 	c.dc().shutDown()

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// withControl runs a scenario twice: first as a control, and then with the condition that provokes
-// the bug under test. The second subtest is named after that condition.
+// withControl runs a scenario in two subtests. The first is a baseline. The second adds the condition that provokes
+// the bug under test, and is named after that condition.
 func withControl(t *testing.T, ingredient string, scenario func(t *testing.T, decisive bool)) {
 	t.Helper()
 	t.Run("control", func(t *testing.T) { scenario(t, false) })
@@ -67,7 +67,7 @@ func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
 	}
 }
 
-func TestGuestSurvivesARefreshAfterADaemonRestartDuringMaintenance(t *testing.T) {
+func TestGuestSurvivesDaemonRestartInMaintenanceAndLaterRefresh(t *testing.T) {
 	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

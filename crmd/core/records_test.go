@@ -24,8 +24,7 @@ func TestShutdownLockPinsResourcesToANode(t *testing.T) {
 		n.shutDown()
 		c.waitFor("drain", 5*time.Second, n.hasLeft)
 		c.crash(n.i)
-		// Without the shutdown lock, the constraint below would keep r0 from returning to
-		// its node.
+		// The constraint below makes r0 prefer another node, so only the shutdown lock keeps r0 from starting there.
 		c.runFor(2 * time.Second)
 		c.modify("constraints", `<rsc_location id="rather-not" rsc="r0" node="`+c.dc().name+`" score="5"/>`)
 		if c.runFor(time.Minute); c.runningOn("r0") != "" {

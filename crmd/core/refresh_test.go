@@ -35,9 +35,9 @@ func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 	c.waitFor("refresh", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// The DC deletes the history of a removed resource, and ignores the resulting CIB change. If an
-// administrator deletes the history again soon afterwards, the DC must notice that and probe the
-// resource.
+// The DC deletes the history of a removed resource, and ignores the resulting CIB change. Soon afterwards, an
+// administrator adds the resource again and refreshes it. The DC must not ignore this second deletion of the history,
+// but must probe the resource.
 func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
 	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()

@@ -45,7 +45,7 @@ func TestRunningResourceIsProbedAlthoughProbesAreDisabled(t *testing.T) {
 	}
 }
 
-func TestResourceWithoutDiscoveryOnARemoteNodeIsFoundAfterARefresh(t *testing.T) {
+func TestRefreshFindsResourceOnRemoteNodeDespiteDisabledDiscovery(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setClusterOption("maintenance-mode", "true")
 	c.modify("constraints", `<rsc_location id="l0" score="-1000" resource-discovery="never"/>`)

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// The results of a notification and of a reload do not show an instance's role. If such a result
-// were the only record after a refresh, it would suppress the probe, and the promoted instance
-// would count as unpromoted.
+// The result of a notify or reload operation does not show whether an instance is promoted. Such a result must not be
+// the only record after a refresh. It would suppress the probe, and a promoted instance would count as unpromoted.
 func TestRefreshDuringNotifyOrReloadKeepsThePromotedRole(t *testing.T) {
 	setParameter := func(c *cluster, value string) {
 		c.modify("resources", `<clone id="dbs"><primitive id="db"><instance_attributes id="db-params">

@@ -74,7 +74,7 @@ func TestRemoteNodeLosesItsAttributesWhenItReboots(t *testing.T) {
 }
 
 // The simulation's checker fails this test if r0 starts on a second node.
-func TestUnmanagedRemoteNodeHidesItsResourcesWhenTheHolderDies(t *testing.T) {
+func TestResourcesOfUnmanagedRemoteNodeDoNotStartTwiceWhenHolderDies(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")
 	c.runFor(5 * time.Second)

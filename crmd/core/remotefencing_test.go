@@ -127,7 +127,7 @@ func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 	}
 }
 
-func TestAGuestWithoutAHistoryMayStillRunResources(t *testing.T) {
+func TestGuestWithoutHistoryMayStillRunResources(t *testing.T) {
 	for name, prepare := range map[string]func(c *cluster){
 		"the guest is unreachable": func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) {

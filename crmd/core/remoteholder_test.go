@@ -24,7 +24,7 @@ func (c *cluster) checkRemoteWasLeftAlone() {
 	}
 }
 
-func TestRemoteNodeSurvivesTheLossOfANodeDuringTheMoveOfItsConnection(t *testing.T) {
+func TestRemoteNodeSurvivesNodeLossWhileItsConnectionMoves(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		for _, lost := range []string{"source", "target"} {
 			t.Run(lost+" during "+action, func(t *testing.T) {
@@ -67,8 +67,9 @@ func TestRemoteDaemonMayStopWhileItsHolderIsInMaintenance(t *testing.T) {
 	})
 }
 
-// withAddressedRemote forms a cluster in which the connection to far has an address. The parameter "state"
-// changes along with it, because that is the only one that the simulated agents cannot reload.
+// withAddressedRemote forms a cluster in which the connection to the remote node "far" has a server address. The
+// parameter "state" holds the address too, so that a new address restarts the connection. The simulated agents would
+// handle a change of any other parameter with a reload.
 func withAddressedRemote(t *testing.T) *cluster {
 	t.Helper()
 	return withEditedRemotes(t, `<instance_attributes id="far-p">`, `<instance_attributes id="far-p">`+
@@ -124,7 +125,8 @@ func TestResourcesKeepRunningWhenTheConnectionRestartsWithTheSameAddress(t *test
 	}
 }
 
-// The holder dies before it can empty the node, so its successor connects to the new address at once.
+// The node that holds the connection dies before it can move the resources off the remote node. The next holder
+// therefore connects to the new address at once.
 func TestAnotherMachineIsRefusedWhileTheFormerOneRunsResources(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
@@ -175,7 +177,7 @@ func TestConnectionIsRecoveredAfterItsHolderInMaintenanceIsFenced(t *testing.T) 
 	c.checkRemoteWasLeftAlone()
 }
 
-func TestResourceMovesAfterTheTargetOfItsMovingConnectionIsLost(t *testing.T) {
+func TestResourceMovesAfterRemoteConnectionLosesItsMigrationTarget(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		t.Run(action, func(t *testing.T) {
 			c := withEditedRemotes(t)

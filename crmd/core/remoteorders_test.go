@@ -52,7 +52,7 @@ func TestContainerDoesNotStartWithoutTheResourceThatItNeeds(t *testing.T) {
 	})
 }
 
-func TestOrdersBeforeAConnectionDoNotBlockTheStart(t *testing.T) {
+func TestOrderConstraintsOnRemoteConnectionDoNotBlockStartup(t *testing.T) {
 	const prefersFar = `<rsc_location id="pref" rsc="r2" node="far" score="100"/>`
 	for name, constraints := range map[string]string{
 		"direct":   `<rsc_order id="ord" first="r2" then="far"/>` + prefersFar,
@@ -71,7 +71,7 @@ func TestOrdersBeforeAConnectionDoNotBlockTheStart(t *testing.T) {
 	}
 }
 
-func TestResourceThatRunsInAGuestIsLeftThereWhenItIsOrderedBeforeTheContainer(t *testing.T) {
+func TestResourceStaysInGuestWhenOrderedBeforeItsContainer(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.modify("constraints", `<rsc_order id="ord" first="r1" then="vm"/>`)
 	if c.runFor(time.Minute); !c.isPlacedOnRemotes() || c.countLogged("r1 runs on inner but is ordered before") == 0 {

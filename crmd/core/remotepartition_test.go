@@ -13,7 +13,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
-func TestFrozenPartitionDoesNotHideAStartOnARemoteNode(t *testing.T) {
+func TestFrozenPartitionCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	withControl(t, "no-quorum-policy=freeze", func(t *testing.T, freezes bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -58,10 +58,10 @@ func TestFrozenPartitionRestartsNothingOnARemoteNode(t *testing.T) {
 	})
 }
 
-// Both halves of a split cluster may run resources here. When the network splits, the node that
-// holds the remote connection has just been ordered to start or migrate r2 onto the remote node.
-// The connection's holder then loses the fencing race.
-func TestLoserOfAFencingRaceDoesNotHideAStartOnARemoteNode(t *testing.T) {
+// Both halves of a split cluster may run resources in this test. Just before the split, the DC tells the holder of
+// the remote connection to start r2 on the remote node, or to migrate r2 there. The holder then loses the fencing
+// race.
+func TestFencingRaceCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	for _, action := range []string{"start", "migrate_to"} {
 		t.Run(action, func(t *testing.T) {
 			c := newCluster(t, 1, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).withRemotes("")

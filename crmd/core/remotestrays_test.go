@@ -12,7 +12,7 @@ import (
 
 // The simulation's checker fails these tests if a resource is started or promoted on a second node.
 
-func TestRemoteNodeThatLeavesAfterARefreshIsNotTakenToBeIdle(t *testing.T) {
+func TestRemoteNodeIsNotAssumedIdleIfItLeavesAfterRefresh(t *testing.T) {
 	withControl(t, "it leaves before the probe", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		c.setClusterOption("maintenance-mode", "true")

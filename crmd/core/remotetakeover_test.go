@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The holder loses quorum, and stops r2 and then r0. The other partition does not see those stops.
-func TestDependentWaitsForTheStateOfARemoteNodeAfterItsHolderWasCutOff(t *testing.T) {
+// The node that holds the remote connection loses quorum. It stops r2, and then stops r0 on the remote node. The
+// other partition does not see those stops.
+func TestDependentResourceWaitsUntilStateOfRemoteNodeIsKnown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,
 		"the holder has kept the node":      {"far stop"},

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The timeout of an operation starts when its agent starts. That also holds for a stop that the
-// controller runs again after a crash of the executor.
+// An operation's timeout begins when its agent starts. A stop that the controller repeats after an executor crash
+// therefore gets its whole timeout again.
 func TestRepeatedStopGetsItsWholeTimeout(t *testing.T) {
 	for name, crashAfter := range map[string]time.Duration{"early crash": time.Minute, "late crash": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {

@@ -30,9 +30,9 @@ func (c *Core) lossDetectionLimit() time.Duration {
 	return max(minLossDetection, 2*(t.Token+t.Consensus))
 }
 
-// applyFencing applies a fencing result to the target's lifecycle record. It returns the result,
-// with the Back field set if the target has rebooted since the fencing. The "ordered" argument is
-// the time at which the first fence device was told to act.
+// applyFencing applies a fencing result to the target's lifecycle record. It returns the result, and sets its Back
+// field if the target has rebooted since the fencing. The "ordered" argument is the time at which the first fence
+// device was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -77,10 +77,9 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLateFencing handles a fencing result that arrived after its target had rebooted. The
-// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If the node is
-// now lost and the device counts as the cause, confirmLateFencing marks the node as fenced and
-// returns true.
+// confirmLateFencing handles a fencing result that arrived after its target had rebooted. If the node has been lost
+// again since, the device may have switched off the rebooted machine. If [nodes.Record.ConfirmLate] accepts that
+// explanation, the node is marked as fenced and the method returns true.
 func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -113,8 +112,8 @@ func (c *Core) confirmIdleTargets() {
 	}
 }
 
-// reviewReports checks the nodes that are still present although a device has reported
-// fencing them. The DC announces the outcome of each check.
+// reviewReports checks each node that is still present although a fence device has reported success for it. The DC
+// announces the outcome of each check.
 func (c *Core) reviewReports() {
 	v := c.view
 	c.confirmIdleTargets()

@@ -9,7 +9,7 @@ import (
 )
 
 // An administrator renames a resource or takes it out of the cluster, and later gives its name to another service.
-func TestNewResourceDoesNotStopTheReleasedServiceThatHadItsName(t *testing.T) {
+func TestReusingResourceNameDoesNotStopTheFormerService(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]
@@ -30,7 +30,7 @@ func TestNewResourceDoesNotStopTheReleasedServiceThatHadItsName(t *testing.T) {
 		if op := c.awaitAgent(n, "r0", "monitor", 5*time.Second); op.Interval > 0 {
 			c.fatalf("the new resource was not probed")
 		}
-		delete(c.failures, "r0 monitor node1") // A probe with the earlier parameters would find its service.
+		delete(c.failures, "r0 monitor node1") // The released service must not affect later probes.
 		c.check.stop("r0", n.name)             // The released service is not a copy of the new resource.
 		c.runFor(time.Minute)
 		if c.countLogged("node1 stopped r0") > 0 {

@@ -21,7 +21,7 @@ func (n *simNode) reportReturnOf(others ...*simNode) {
 	n.deliverLater("group", 0, step.ConfigChange{Change: change})
 }
 
-func TestSBDDisksAreRequiredIfAReturningMemberCouldFenceAlone(t *testing.T) {
+func TestSBDDisksAreRequiredIfReturningMemberCouldFenceAlone(t *testing.T) {
 	for name, tc := range map[string]struct {
 		policy      string
 		deviceVotes uint32
@@ -42,8 +42,9 @@ func TestSBDDisksAreRequiredIfAReturningMemberCouldFenceAlone(t *testing.T) {
 	}
 }
 
-// The messaging daemon of node3 stalls, and the other nodes send it a poison pill. The node then goes from one
-// quorate ring straight to the next. Without its disks it cannot read the pill, so it must not be declared safe.
+// The messaging daemon of node3 stalls, and the other nodes send node3 a poison pill. Node3 then goes from one
+// quorate ring straight to the next, so it never notices its absence. It has lost its SBD disks and cannot read the
+// pill, so its controller must not tell the executor that the node is safe.
 func TestSBDDisksAreRequiredAfterAnUnnoticedAbsence(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	n := c.nodes[2]

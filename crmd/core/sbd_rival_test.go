@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// A node stops its stack in maintenance mode during a split. It has quorum, but the other side does not
-// see it retract its record, and may send a poison pill too.
+// During a network split, a node stops its stack in maintenance mode and retracts its self-fencing record. The node
+// has quorum, but the other partition can fence too. That partition does not see the retraction, so it may still rely
+// on a poison pill.
 func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	for name, size := range map[string]int{"two_node": 2, "quorum is ignored": 3} {
 		t.Run(name, func(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// A poison pill counts as delivered even if it is in a slot that its target does not read.
+// The SBD agent reports success even if it writes the poison pill to a slot that the target does not read. The
+// cluster must not rely on such a pill.
 func TestPoisonPillRequiresThatTheTargetWatchesItsSlot(t *testing.T) {
 	const other = "node3.example.org"
 	device := func(id, name, value string) string {

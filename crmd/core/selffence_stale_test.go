@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The CIB daemon of the nodes that may run the device dies or hangs, so they miss that the target retracts its
-// record. The simulation fails the test if r0 runs on two nodes.
+// The target retracts its self-fencing record. The nodes that may run the fence device miss that change, because
+// their CIB daemons are dead or hung. The simulation fails the test if r0 runs on two nodes.
 func TestSelfFencingRecordIsNotTrustedOnAnOutdatedCIB(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
 		t.Run(name, func(t *testing.T) {

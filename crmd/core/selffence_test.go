@@ -64,7 +64,7 @@ func (c *cluster) wantNode3Unfenced() {
 	}
 }
 
-func TestWatchdogEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
+func TestAbsentNodeIsNotFencedByNewlyEnabledWatchdog(t *testing.T) {
 	c := formedCluster(t, 41, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -74,7 +74,7 @@ func TestWatchdogEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
 	c.wantNode3Unfenced()
 }
 
-func TestSBDEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
+func TestAbsentNodeIsNotFencedByNewlyEnabledSBD(t *testing.T) {
 	c := formedCluster(t, 42, withOption(fencedConfig(), "no-quorum-policy", "freeze"))
 	c.deadDevice = "fence"
 	c.pinToNode3()
@@ -86,7 +86,7 @@ func TestSBDEnabledWhileANodeIsAwayDoesNotFenceIt(t *testing.T) {
 	c.wantNode3Unfenced()
 }
 
-func TestWatchdogDisabledAndEnabledAgainDoesNotFenceAnAbsentNode(t *testing.T) {
+func TestAbsentNodeIsNotFencedByReenabledWatchdog(t *testing.T) {
 	c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	c.pinToNode3()
 	c.nodes[0].changeOption("stonith-watchdog-timeout", "0")
@@ -146,7 +146,7 @@ func TestNodeStoppedInMaintenanceModeIsNotFencedAfterAColdStart(t *testing.T) {
 	})
 }
 
-// The network fails after node3 has received the order to leave. Its lease is still valid.
+// The network fails after the DC has told node3 to leave, while the node's lease is still valid.
 func TestLeavingNodeStaysArmedUntilItsWriteIsAcknowledged(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -198,7 +198,7 @@ func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutItsWatchdogStartsNothingWhileOthersRelyOnIt(t *testing.T) {
+func TestNodeStartsNothingWhileOthersRelyOnItsMissingWatchdog(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

@@ -19,7 +19,7 @@ const (
 	unmanaged = "spare"
 )
 
-// The order type describes a dependency between two resources on the same node.
+// An order value says that one resource depends on another resource on the same node.
 type order struct{ first, do, undo, then string }
 
 // withServices makes r1 depend on r0, and r0 on the promoted instance of a clone with notifications. It also lets
@@ -71,7 +71,7 @@ func randomServices(t *testing.T, seed uint64) {
 	}
 }
 
-func TestACleanupForgetsAFailedMigration(t *testing.T) {
+func TestCleanupClearsFailedMigration(t *testing.T) {
 	c := newCluster(t, 1, 3, "")
 	c.withServices()
 	for i, n := range c.nodes {

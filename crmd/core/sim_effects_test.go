@@ -323,8 +323,7 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	return ch.out.Result.Version, nil
 }
 
-// The change type caches the result of one CIB request, so that nodes with identical
-// documents can share the result.
+// A change is the cached result of one CIB request. Nodes with identical documents share it.
 type change struct {
 	of   *etree.Element
 	req  cib.Request

@@ -169,9 +169,8 @@ func (c *cluster) resumeRing() {
 	}
 }
 
-// reportMissedMessages reports the current partitions to the members if any member has missed a
-// message. Call it before the partitions change. A real ring never loses a message without a
-// membership change.
+// reportMissedMessages delivers a membership change if any member has missed a message, because a real ring never
+// loses a message without one. Call it before changing the partitions.
 func (c *cluster) reportMissedMessages() {
 	if c.missed {
 		c.membership()

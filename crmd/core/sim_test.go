@@ -93,8 +93,8 @@ type cluster struct {
 	failingMonitors map[string]bool
 	// hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
-	// The following fields support the checks. The fenceCauseAt map holds the last time at which
-	// there was a cause to fence each node.
+	// The following fields are used by the test's checks. The fenceCauseAt map records when there was last a reason
+	// to fence each node.
 	checksFencingCauses bool // a fencing without a cause fails the test
 	fenceCauseAt        map[string]time.Duration
 	causeLoggedAt       map[string]time.Duration // when a log last named a cause for fencing each node

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The simulation's checker fails these tests if a node regains its disks under a resource that also runs elsewhere.
+// The simulation's checker fails these tests if a node regains its disks while it runs a resource that also runs
+// elsewhere.
 
 // isolatedHolder returns a cluster and a member that has just been isolated. The member keeps running r0.
 func isolatedHolder(t *testing.T) (*cluster, *simNode) {
@@ -23,7 +24,7 @@ func isolatedHolder(t *testing.T) (*cluster, *simNode) {
 }
 
 // returnedHolder returns a cluster and a member that has rejoined after it was cut off. The member still runs r0,
-// which the cluster may not stop because of the given meta-attribute.
+// because the given meta-attribute forbids the cluster to stop r0.
 func returnedHolder(t *testing.T, meta string) (*cluster, *simNode) {
 	t.Helper()
 	c, n := isolatedHolder(t)

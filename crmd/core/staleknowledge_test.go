@@ -40,9 +40,10 @@ func (c *cluster) bootBeside(host *simNode) {
 	c.runFor(10 * time.Second)
 }
 
-// The DC saw a node shut down, and is isolated while that node returns and takes over r0. The node is then
-// lost, and the only other witness reboots, which empties the status section.
-func TestOutdatedShutdownIsNotRestoredToTheStatusSection(t *testing.T) {
+// The DC sees a node shut down, and is then isolated. Meanwhile that node returns, takes over r0 and is lost. The
+// only node that has seen this then reboots, which empties the status section. The DC must not record the lost node
+// as cleanly shut down.
+func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
 	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
@@ -85,7 +86,7 @@ func (c *cluster) adoptCIB(n, from *simNode) {
 
 // The DC's machine is paused after it has fenced a node. That node returns, takes over r0 and is lost
 // again. The DC then goes from one quorate ring straight to the next, and never sees quorum lost.
-func TestFencingFromBeforeAPauseDoesNotCoverTheNextBoot(t *testing.T) {
+func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
 			c, dc, witness, host := idleDCCluster(t)
@@ -119,9 +120,10 @@ func TestFencingFromBeforeAPauseDoesNotCoverTheNextBoot(t *testing.T) {
 	}
 }
 
-// A controller hangs while a node is fenced and reboots, and then reads its backlog at once. It becomes the
-// DC before the slow device answers. The answer is still about the earlier boot.
-func TestBacklogDoesNotMoveAFencingToTheNextBoot(t *testing.T) {
+// A controller hangs while another node is fenced and reboots. The controller then reads all its queued messages at
+// once, and becomes the DC before the slow fence device answers. It must not apply that answer to the node's new
+// boot.
+func TestDCWithMessageBacklogDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 5, fencedConfig())
@@ -158,9 +160,9 @@ func TestBacklogDoesNotMoveAFencingToTheNextBoot(t *testing.T) {
 	}
 }
 
-// The DC is isolated while its device is slow to answer. The target returns, takes over r0 and is lost
-// again. The answer arrives when the DC has quorum again.
-func TestAnswerFromBeforeAMissedQuorumDoesNotCoverTheNextBoot(t *testing.T) {
+// The DC is isolated while it waits for a slow fence device. Meanwhile the fenced node returns, takes over r0 and is
+// lost again. The device's answer to the first fencing arrives after the DC has regained quorum.
+func TestDCThatMissedQuorumDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

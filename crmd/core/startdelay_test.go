@@ -32,7 +32,7 @@ func TestExecutorCrashDoesNotFailADelayedMonitor(t *testing.T) {
 }
 
 // The cluster's checker fails the test if r0 starts on two nodes.
-func TestDelayedStartIsNotOvertaken(t *testing.T) {
+func TestResourceDoesNotStartElsewhereDuringItsStartDelay(t *testing.T) {
 	withAndWithout(t, "new DC", func(t *testing.T, newDC bool) {
 		const start = `<op id="r0s" name="start" interval="0" timeout="20s" start-delay="2min"/>`
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()

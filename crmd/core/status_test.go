@@ -108,9 +108,8 @@ func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	}
 }
 
-// A monitor that is canceled before its first result must not stay pending in the CIB. Such a
-// cancellation can follow a change of the DC, because the new DC does not wait for monitors that
-// the former DC started.
+// A monitor that is canceled before its first result must not stay pending in the CIB. A new DC may cancel a monitor
+// that early, because it does not wait for the monitors that the former DC started.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")

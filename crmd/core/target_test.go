@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A node leaves just before the record of a migration to it reaches the CIB. It no longer fences itself,
-// so the other nodes must rely on neither its watchdog nor SBD.
-func TestSelfFencingDoesNotCoverAMigrationTargetThatHasLeft(t *testing.T) {
+// The target of a migration leaves just before the migration is recorded in the CIB. A node that has left no longer
+// fences itself, so the other nodes must not rely on its watchdog or on SBD.
+func TestDepartedMigrationTargetIsNotAssumedToFenceItself(t *testing.T) {
 	forEachMethod(t, testDepartedMigrationTarget)
 }
 

@@ -12,9 +12,9 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// A controller stalls before it reads the order to unfence its node. Its agent acts just within its timeout,
-// after the node has been isolated.
-func TestUnfencingOrderThatIsReadLateDoesNotUndoAFencing(t *testing.T) {
+// A controller stalls before it reads the command to unfence its node. The node is then isolated, and the fence agent
+// restores access to the disks just before the agent would time out.
+func TestDelayedUnfencingCommandDoesNotUndoLaterFencing(t *testing.T) {
 	for name, stall := range map[string]time.Duration{"control": 0, "stall": 9 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 3, "freeze")

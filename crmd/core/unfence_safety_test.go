@@ -52,7 +52,8 @@ func (n *simNode) changeDevice() {
 	})
 }
 
-// restartWithoutStatus restarts the stack of an isolated node, whose new cibd has no status section.
+// restartWithoutStatus restarts the stack of an isolated node. The node's new CIB daemon starts with an empty status
+// section.
 func (n *simNode) restartWithoutStatus() {
 	n.c.killCRM(n.i, time.Hour)
 	n.table = attrs.Table{}
@@ -85,7 +86,8 @@ func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 2, "ignore")
 			loser := c.nodes[1]
-			// A node without a key cannot remove another key. The delay stands in for that.
+			// With SCSI fencing, a node that has lost its key cannot remove the other node's key. The simulation
+			// imitates this by delaying the loser's attempt to fence node1.
 			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
 			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
 			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot
@@ -188,7 +190,7 @@ func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
 // A node is cut off from its disks while it runs r0, and r0 is recovered on another node. The first
 // node then rejoins with r0 still running. If the cluster is not allowed to stop r0, it must not
 // unfence that node.
-func TestNodeIsNotUnfencedUnderARecoveredResource(t *testing.T) {
+func TestNodeIsNotUnfencedWhileItStillRunsRecoveredResource(t *testing.T) {
 	for name, meta := range map[string]string{
 		"control":   `name="multiple-active" value="stop_start"`,
 		"unmanaged": `name="is-managed" value="false"`,

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// A controller of the second release needs no lease. It feeds the watchdog as soon as it has read the CIB, even if
-// it dies each time before it joins the group. Its node is then in the ring without a controller, and is not reset.
+// A controller of the second release feeds the watchdog as soon as it has read the CIB, without needing a lease.
+// Suppose that such a controller keeps dying before it joins the group. Its node then seems to have no controller,
+// but the watchdog never resets the node.
 func TestWatchdogDoesNotFenceAnOlderNodeWhoseControllerNeverJoins(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]

@@ -38,7 +38,7 @@ func TestWatchdogDoesNotResetANodeThatBootsWithoutQuorum(t *testing.T) {
 }
 
 // The simulation fails this test if r0 runs on two nodes.
-func TestWatchdogResetsAnIsolatedNodeDuringASlowProbeOfAnActiveResource(t *testing.T) {
+func TestWatchdogResetsIsolatedNodeWhileActiveResourceIsProbed(t *testing.T) {
 	c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for _, r := range all {
 		c.slow[r+" monitor"] = 15 * time.Second

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The ring may also pause after a restarted controller has learned who the DC is, but before the DC's
-// offer arrives. The lease of its predecessor is still valid then.
-func TestWatchdogIsFedIfTheRingPausesDuringTheJoinOfARestartedController(t *testing.T) {
+// The ring pauses after a restarted controller has learned which node is the DC, but before the DC's join offer
+// arrives. The controller must keep feeding the watchdog, because the previous controller's lease is still valid.
+func TestWatchdogIsFedIfRingPausesWhileRestartedControllerJoins(t *testing.T) {
 	const token = 10 * time.Second
 	for name, pausesAt := range map[string]func(*wire.Message) bool{
 		"before the votes": func(m *wire.Message) bool { return m.Vote != nil },

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The ring delivers nothing until it has noticed the loss of a node. A controller that is restarted
-// during that pause gets no echo, although the lease of its predecessor is still valid.
+// The ring delivers no messages until it has noticed the loss of a node. A controller that restarts during that pause
+// cannot renew its lease, because its own messages do not come back. It must feed the watchdog anyway while the
+// previous controller's lease is valid.
 func TestWatchdogIsFedAfterAControllerRestartWhileTheRingReforms(t *testing.T) {
 	const token = 10 * time.Second
 	for name, restart := range map[string]bool{"same controller": false, "restarted controller": true} {
@@ -26,7 +27,7 @@ func TestWatchdogIsFedAfterAControllerRestartWhileTheRingReforms(t *testing.T) {
 				c.killCRM(2, time.Hour)
 				c.runFor(100 * time.Millisecond)
 				c.nodes[2].startCRM()
-				c.nodes[2].delayRingInput(token) // The simulation forgets the delay with the old process.
+				c.nodes[2].delayRingInput(token) // The restart has cleared the simulated delay.
 				c.setRingTimeouts(token)
 			}
 			if c.runFor(time.Minute); c.resets > 0 {

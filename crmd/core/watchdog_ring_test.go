@@ -14,10 +14,10 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// The DC waits for the watchdog of an isolated node. The third node briefly forms a quorum with that node, which
-// feeds its watchdog again. The third node is back before the DC's ring has timed out, so the DC sees no view
-// without quorum.
-func TestWatchdogWaitRestartsAfterAMemberHasVisitedTheTarget(t *testing.T) {
+// The DC is waiting for an isolated node's watchdog to fire. The third node briefly forms a quorum with the isolated
+// node, which therefore feeds its watchdog again. The third node returns before the DC's ring has timed out, so the
+// DC never sees a loss of quorum.
+func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
 	for name, visits := range map[string]bool{"control": false, "visit": true} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s")
@@ -71,8 +71,8 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 	b.deliverLater("cib", 0, step.CIBSnapshot{Root: b.root, Version: operation.VersionOf(b.root)})
 }
 
-// One node's messaging daemon restarts with a longer token timeout, and the node is isolated before the CIB has
-// its longer lease.
+// A node's messaging daemon restarts with a longer token timeout, which calls for a longer lease. The node is
+// isolated before the longer lease has been recorded in the CIB.
 func TestLongerLeaseIsNotUsedBeforeItIsRecorded(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// A node outside the host list feeds no watchdog, but it may have to wait for the watchdog of another node.
-func TestNodeWithoutAWatchdogCompletesAWatchdogFencing(t *testing.T) {
+// A node that is not in the watchdog device's host list feeds no watchdog. It may still have to fence another node by
+// waiting for that node's watchdog.
+func TestNodeWithoutWatchdogCanFenceAnotherNodeByWatchdog(t *testing.T) {
 	for _, hosts := range []string{"node1", "node2", "node3", "node1 node2", "node1 node3", "node2 node3"} {
 		t.Run(hosts, func(t *testing.T) {
 			device := `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">

@@ -15,9 +15,8 @@ import (
 // restarted its messaging daemon, so its attributes are kept for a grace period. They are deleted if
 // the node does not return in time, returns with another controller, or is fenced.
 
-// hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were
-// set. The attributes outlive a boot if no DC saw the node leave and return, while a CIB daemon on
-// another node kept the status section.
+// hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were set. Such
+// attributes remain if no DC saw the node reboot and another node's CIB daemon kept the status section.
 func hasAttributesOfEarlierBoot(v *view.Cluster, n *peer.Node) bool {
 	return v.Record(n).Outlived(v.Seen.Attr(n.UUID(), nodes.BootIDAttr))
 }

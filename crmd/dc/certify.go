@@ -72,7 +72,8 @@ func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind,
 	case !history.Runs(last) && document.Get(last, "operation") == "monitor":
 		return certificate.Probed, document.Get(last, "call-id")
 	case !history.Runs(last), history.IsHandover(last):
-		// The source of a migration may still run the resource, but must not keep migrate_from from taking it.
+		// The source of a migration counts as stopped even if the resource still runs there. Otherwise the source
+		// would block the migrate_from operation on the target.
 		return certificate.Stopped, document.Get(last, "call-id")
 	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationWaitLeft(ce.Cluster) == 0:
 		return certificate.LeaseExpired, ""
@@ -123,10 +124,9 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether the configuration allows promoting a resource that still appears
-// to be promoted on the named node. The "last" argument is the operation record that shows the
-// resource as promoted. If that node is online and the record leaves the resource's role uncertain,
-// the result is false, regardless of the role that the scheduler assumes.
+// allowsPromotion reports whether the configuration allows a promotion although the resource still appears to be
+// promoted on the named node. The "last" argument is the operation record that shows it as promoted. The result is
+// always false if that node is online and the record leaves the role uncertain, whatever role the scheduler assumes.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -145,9 +145,9 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	})
 }
 
-// leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is
-// promoted. This is true of a pending operation and of a failed promotion. It is also true of a
-// failed demotion, and of a failed stop that took its place, unless the operation has on-fail=ignore.
+// leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is promoted. A pending
+// operation and a failed promotion always do. So does a failed demotion, or a failed stop in place of a demotion,
+// unless that operation has on-fail=ignore.
 func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool {
 	switch task := document.Get(last, "operation"); {
 	case history.IsPending(last):
@@ -167,9 +167,8 @@ func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool
 	return false
 }
 
-// findMigrationTo returns the record of a resource's migration to an online node, if the
-// migration is newer than the node's last operation on the resource. The resource may then
-// be running on that node.
+// findMigrationTo returns the record of a migration that may have brought a resource to the given online node. A
+// migration counts only if it is newer than the node's last operation on the resource.
 func (ce *certifier) findMigrationTo(rsc, uuid, name string) *etree.Element {
 	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil

@@ -36,8 +36,8 @@ func (t *transitions) onStatusChanged(diffs []view.Difference) {
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
-				// The DC is deleting part of this node's status, but something else may have
-				// removed this operation record.
+				// The DC is deleting part of this node's status, but this record may have been removed for another
+				// reason. Run the scheduler to be safe.
 				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
@@ -151,16 +151,16 @@ func normalizeExitCode(rc int) int {
 func (t *transitions) onEvent(e event) {
 	r, id := t.findAction(e.key)
 	if r == nil && e.interval == "0" && !e.timeout && !e.refresh {
-		// This DC's actions may have been waiting in the executor's queue for this operation to
-		// end.
+		// The executor has finished an operation that this DC did not request. The DC's own actions may have been
+		// queued behind that operation, so restart their timeouts.
 		t.noteProgress(attrs.NodeName(t.Root, e.uuid))
 	}
 	switch {
 	case e.timeout:
 		return // written by the DC itself
 	case e.refresh:
-		// A node repeats its results when it joins or when its executor restarts. A repeated result
-		// does not count as a failure, but an action in flight may be waiting for it.
+		// A node reports its results again when it joins or when its executor restarts. Do not count such a result as
+		// a new failure, but do pass it to any action that is waiting for it.
 		if r != nil && r.flights[id] != nil {
 			t.confirm(id, e.failed(), false, false)
 		}

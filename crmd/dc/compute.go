@@ -24,14 +24,13 @@ const (
 	runRetry        = 250 * time.Millisecond // delay before the transition engine is tried again
 	computeRetry    = time.Second            // delay after the scheduler or the transition engine failed
 	computeLimit    = 2 * time.Minute        // timeout of one scheduler run
-	quorumTimeout   = time.Second            // wait for the quorum view to follow the membership
+	quorumTimeout   = time.Second            // time for the quorum view to catch up with the ring
 	minRecheckDelay = time.Second            // minimum delay of a recheck
 	// maxStaleRuns is the number of consecutive scheduler runs that configuration changes may cancel.
 	// Without a limit, a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
-	// replanAfter is how long a transition may continue after a new plan was requested.
-	// Most transitions end within this time, so the next plan rarely has to account for
-	// unfinished actions.
+	// replanAfter is how long the DC waits for a transition to end after a new plan was requested. Most transitions
+	// end within this time, so the next plan rarely has to account for unfinished actions.
 	replanAfter = 200 * time.Millisecond
 )
 

@@ -30,8 +30,8 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
-// markUnlistedDown is like [nodeStates.markDown] for a cluster node that only the CIB knows by this name,
-// for example because it was removed from corosync.conf. It reports whether there is such a node.
+// markUnlistedDown is like [nodeStates.markDown], but for a node name that appears only in the CIB, for example
+// because the node was removed from corosync.conf. It reports whether it has found such a node.
 func (s *nodeStates) markUnlistedDown(name string, then func(error)) bool {
 	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
 		id, uname := document.ID(entry), document.Get(entry, "uname")
@@ -50,9 +50,9 @@ func (s *nodeStates) markUnlistedDown(name string, then func(error)) bool {
 	return false
 }
 
-// dropFenceDevices reports whether a node has shut down with only fence devices still
-// active, as happens in maintenance mode. If so, it deletes the history of those devices.
-// A fence device has no process, so it needs no recovery.
+// dropFenceDevices handles a node that has shut down while only fence devices were active on it, as happens in
+// maintenance mode. It deletes the history of those devices, and reports whether there were any. This is safe because
+// a fence device has no process that could still be running.
 func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	state := s.NodeState(n.UUID())
 	if n.Online() || document.Get(state, "expected") != "down" {
@@ -76,7 +76,8 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	return len(devices) > 0
 }
 
-// recordCutOffs writes the cut_off attribute for the nodes that a DC of an earlier release has cut off.
+// recordCutOffs adds the cut_off attribute to the state of each cut-off node that lacks it. A DC of an earlier
+// release does not write that attribute.
 func (s *nodeStates) recordCutOffs() {
 	for _, n := range s.Peers.All() {
 		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// evacuationInterval is the minimum time between two scheduler runs during an evacuation. Each death
-// and each join of the node's controller requests a run, which can happen several times a second.
+// evacuationInterval is the minimum time between two scheduler runs during an evacuation. A limit is needed because
+// the DC requests a run whenever the node's controller dies or joins, which can happen several times a second.
 const evacuationInterval = time.Second
 
 // membersToEvacuate returns the members whose resources must move away because their controllers keep dying.
@@ -28,8 +28,8 @@ func (t *transitions) membersToEvacuate() []*peer.Node {
 	return list
 }
 
-// withStandby returns a copy of the CIB in which the given nodes are in standby. The live CIB does not get the
-// attribute, so no node can be left in standby when the DC changes. A transient attribute overrides a permanent one.
+// withStandby returns a copy of the CIB in which the given nodes are in standby. It sets a transient attribute, which
+// overrides any permanent one. The live CIB is not changed, so a change of DC cannot leave a node in standby.
 func withStandby(root *etree.Element, members []*peer.Node) *etree.Element {
 	root = document.Clone(root)
 	for _, n := range members {

@@ -88,8 +88,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The plan does not involve this node, so a crash of the node's controller must
-		// not cancel the recovery of other nodes.
+		// The plan does not involve a node in a crash loop. Another crash of its controller must therefore not cancel
+		// the recovery of other nodes.
 		d.transitions.failActionsOn(n)
 		d.fencer.onRunnerLost(n)
 	} else {

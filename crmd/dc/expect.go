@@ -24,8 +24,8 @@ type removal struct {
 	at                     time.Duration
 }
 
-// removalTimeout limits how long the DC expects a history removal, because the action that
-// requested the removal may never be answered.
+// removalTimeout is how long the DC waits for a history deletion that it has requested. A limit is needed because the
+// node may never answer the request.
 const removalTimeout = time.Minute
 
 // expectRemoval records that an action will delete operation history from a node, so that the DC

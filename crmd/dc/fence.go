@@ -56,7 +56,7 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
-// reconcile applies the device runs that the members have reported in an election.
+// The reconcile method updates the fencing operations from the device runs that the members listed in their votes.
 func (f *fencer) reconcile() {
 	f.sendOutput(f.coordinator.Reconcile(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 }
@@ -129,8 +129,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	n := f.Peers.ByName(target)
 	if action != "on" && n != nil && f.Record(n).Is(nodes.Member) && f.joins.phase(n.Member) != join.Confirmed &&
 		f.joins.phase(n.Member) != join.Nacked && !f.joins.isWaived(n.Member) {
-		// No plan is computed while a node is joining, so this plan must have been
-		// computed before the node returned.
+		// The target is joining. The scheduler never runs during a join, so this plan predates the node's return and
+		// is out of date.
 		f.transitions.invalidate(target + " is joining")
 		f.transitions.skipAction(a)
 		return
@@ -142,7 +142,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
 		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
-		// The timer is set even after stonith-max-attempts, because the change that led to this plan may be a repair.
+		// Retry even if stonith-max-attempts has been reached, because the change that caused this plan may have
+		// repaired the device.
 		f.retryAfter(max(wait, minRecheckDelay))
 		f.transitions.skipAction(a)
 		return
@@ -152,13 +153,15 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: f.Cfg.NewID(), Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
-		// If the node has to be fenced for another reason too, the next plan asks again.
+		// The request is dropped if its condition ceases to hold. If there is another reason to fence the node, the
+		// next plan requests the fencing again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
 
-// postponeUnfencing skips an unfencing action that is not safe now, and reports whether it has done so. A reason that
-// may need an administrator is also entered in the fencing history, once, so that the status shows it.
+// postponeUnfencing skips an unfencing action if it is not safe now, and reports whether it has skipped the action.
+// If an administrator may have to step in, it also adds the reason to the fencing history once, so that the cluster
+// status shows the reason.
 func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 	target := a.OnNode
 	why, lasting := f.whyNotUnfence(a)
@@ -281,7 +284,8 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// A node whose CIB daemon is down does not see maintenance begin. It drops out instead.
+		// The node has missed the start of maintenance mode, for example because its CIB daemon is down. The node is
+		// not fenced, and its controller exits on its own.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}
@@ -335,7 +339,8 @@ func (f *fencer) onFenced(e fencing.Event) {
 		if f.EndsCutOff(e) {
 			f.states.clearCutOff(n)
 		}
-		// A client's request may only have switched the power on, so it does not replace the graph's unfencing.
+		// Only the DC's own unfencing completes the graph's action. A client's "on" request may merely have switched
+		// the power on.
 		if strings.HasPrefix(e.Client, fencing.Controller) {
 			f.transitions.noteUnfenced(e.Target)
 			f.transitions.confirmFencing(e, false)

@@ -67,8 +67,8 @@ type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 
-// mayTakeDown reports whether a fencing in progress may still take the target down and erase its
-// operation history. A cluster node counts only if it has rebooted since the fencing began; see
+// mayTakeDown reports whether a fencing in progress may still switch off the target and erase its operation history.
+// For a cluster node, the result is true only if the node has rebooted since the fencing began; see
 // [nodes.Record.ConfirmLate].
 func (f *fencer) mayTakeDown(target string) bool {
 	if f.Peers.ByName(target) != nil {

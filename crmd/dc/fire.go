@@ -51,7 +51,8 @@ func (t *transitions) executeAction(r *run, a *graph.Action) {
 	case "lrm_delete":
 		if n := nodeOf(t.Cluster, a); a.Primitive != nil &&
 			(n == nil || !n.Online() || a.RouterNode != "" && len(t.Holders(a.OnNode)) == 0) {
-			// A shutdown lock has expired, and its node is still away.
+			// This action clears an expired shutdown lock. The locked node is still away, so the DC deletes the
+			// resource's history itself.
 			t.writer.deleteStatus(a.OnNodeUUID, view.HistoryPath(a.OnNodeUUID, a.Primitive.ID),
 				func(err error) { t.confirmByKey(id, err) })
 			return
@@ -79,8 +80,8 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: certified}})
 }
 
-// checkCertificate returns an error if an action's own certificate shows that it is unsafe. The DC
-// must not leave this check to the target, which may run a release that does not make it.
+// checkCertificate returns an error if an action's certificate shows that the action is unsafe. The target node
+// checks the certificate too, but the DC cannot rely on that, because older releases lack the check.
 func checkCertificate(a *graph.Action, key string) error {
 	if !a.NeedsCertificate() {
 		return nil
@@ -140,8 +141,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
-		// The transition engine has stopped waiting for the action, so the next transition
-		// has to wait for the result.
+		// The action may still be queued, so it has not really timed out. The transition engine has already given up
+		// on it, so start a new transition that waits for the result.
 		t.Log(step.Info, "an action has reached its timeout but may have been queued on its node; "+
 			"continuing to wait for the result", "key", a.OperationKey, "node", a.OnNode)
 		f.timerResetAt, r.lost = t.Now.Mono, true
@@ -161,8 +162,8 @@ func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 		return
 	}
 	if history.Millis(a.Attr("CRM_meta_interval")) > 0 {
-		// The monitor may be queued behind other recurring monitors, which the DC cannot see. The
-		// executor reports a real timeout itself, and the next plan requests the monitor again.
+		// Do not record a timeout for a recurring monitor. It may merely be queued behind other monitors, which the
+		// DC cannot see. The next plan requests the monitor again, and the executor reports any real timeout.
 		return
 	}
 	res := lrmd.Result{

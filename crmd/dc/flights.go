@@ -50,7 +50,7 @@ type runningAction struct {
 // queueSlack is the time that an executor gets to kill an agent and to report the result.
 const queueSlack = 10 * time.Second
 
-// timeout returns how long the action may keep later operations of its resource waiting.
+// The timeout method returns the longest time for which the action can block later operations on its resource.
 func (f *runningAction) timeout() time.Duration {
 	timeout := history.Millis(f.action.Attr("CRM_meta_timeout"))
 	if history.Millis(f.action.Attr("CRM_meta_interval")) == 0 {
@@ -104,7 +104,8 @@ func (t *transitions) noteCompletion(f *runningAction, failed bool) {
 	case f.action.Kind == graph.RscOp:
 		t.noteProgress(f.action.OnNode)
 	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
-		// The shutdown locks of a fenced node are erased with its history.
+		// Fencing erases the node's history, including its shutdown locks, so the locked resources can now start
+		// elsewhere.
 		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
 }

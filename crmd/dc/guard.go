@@ -16,15 +16,14 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// A DC's write can reach the CIB after another DC has taken over. It may have waited for a CIB daemon
-// that was down, or it may have been made just as two partitions merged. It could then mark a running
-// node as fenced, or a stopped node as lost. Each write to the status section therefore selects its
-// target through dc-uuid, and has no effect once the CIB names another DC. The same goes for
-// node removals and attribute updates.
+// This file keeps the late writes of a former DC from taking effect. A write can be late because it waited for a CIB
+// daemon that was down, or because two partitions were merging. Such a write could mark a running node as fenced, or
+// a stopped node as lost. Each write to the status section therefore applies only while dc-uuid names the DC that
+// made it. The same holds for node removals and attribute updates.
 //
-// The write that sets dc-uuid can be late too. It must not apply if the DC that it was to replace has
-// carried on or has been elected again. Each DC therefore keeps a stamp in its node_state, which changes
-// with each election that it wins and with each ring.
+// The write that sets dc-uuid can be late too. It must not replace a DC that has remained in its role or has been
+// elected again. Each DC therefore keeps a stamp in its node_state, and changes the stamp with each election that it
+// wins and with each new ring. The write applies only if the previous DC's stamp is unchanged.
 
 // stampAttr is the attribute of a DC's node_state that holds its stamp.
 const stampAttr = "dc-stamp"
@@ -43,7 +42,8 @@ func rootWithDC(uuid string) string {
 // writeIfDC makes a write that applies only while dc-uuid has the given value. The request's XPath must
 // begin with "/cib". A deletion that does not apply still succeeds, as does any deletion without a match.
 func (w *writer) writeIfDC(uuid, what string, req cib.Request, then func(cib.Version, error)) {
-	// The XPath alone selects the target. The section tells the CIB daemon that nothing has to be stored.
+	// The XPath alone selects the target. Naming the status section only tells the CIB daemon that it need not save
+	// the change to disk.
 	req.XPath, req.Section = rootWithDC(uuid)+strings.TrimPrefix(req.XPath, "/cib"), "status"
 	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
 		if err != nil {
@@ -56,7 +56,8 @@ func (w *writer) writeIfDC(uuid, what string, req cib.Request, then func(cib.Ver
 	}
 }
 
-// claimRole sets dc-uuid to this node, unless a DC that this node has not heard of sets it first.
+// claimRole sets dc-uuid to this node. The write has no effect if dc-uuid or the previous DC's stamp has changed in
+// the meantime.
 func (w *writer) claimRole() {
 	former := document.Get(w.Root, "dc-uuid")
 	req := cib.Request{Op: cib.OpModify, XPath: "/cib", Data: document.Compact(document.New("cib", "dc-uuid", w.UUID()))}
@@ -74,9 +75,9 @@ func (w *writer) removeEntries(what, path string, then func(cib.Version, error))
 	})
 }
 
-// checkDeletion takes the answer to a deletion that depends on dc-uuid, and calls then once the local
-// copy of the CIB shows the result. It passes an error if the deletion has had no effect because the
-// CIB names another DC.
+// checkDeletion checks whether a deletion that was conditional on dc-uuid has taken effect. It calls the callback
+// once the local copy of the CIB shows the result. The callback gets an error if the deletion has failed or the CIB
+// names another DC.
 func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(error)) {
 	w.whenSeen(v, func() {
 		if err == nil && document.Get(w.Root, "dc-uuid") != w.UUID() {
@@ -87,8 +88,8 @@ func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(
 	})
 }
 
-// setAttr changes a node attribute as the DC. If the CIB names another DC, the callback gets an error. An
-// update without a callback is then repeated if this node remains the DC.
+// setAttr changes a node attribute on behalf of the DC. The CIB refuses most such updates if it names another DC. The
+// callback then gets an error. If there is no callback, the update is retried as long as this node remains the DC.
 func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	if !recordsIncident(up) {
 		up.IfDC = w.UUID()
@@ -115,14 +116,15 @@ func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	w.Emit(step.Attr{Token: token, Up: up})
 }
 
-// recordsIncident reports whether an attribute update records a failure of a resource or an incomplete
-// fencing. Such an update applies whoever the DC is, because the next DC could not repeat it.
+// recordsIncident reports whether an attribute update records a resource failure or an incomplete fencing. Such an
+// update must apply even if the DC has changed, because the next DC would not know that it is needed.
 func recordsIncident(up cib.AttrUpdate) bool {
 	return !up.Delete && (strings.HasPrefix(up.Name, "fail-count-") || strings.HasPrefix(up.Name, "last-failure-") ||
 		up.Name == "#node-unfenced" && up.Value == "0")
 }
 
-// forgetRefusedAttr keeps a refused update from being repeated after a later update of the same attribute.
+// forgetRefusedAttr cancels the retry of any refused update of the given attribute, so that the retry cannot
+// overwrite a newer value.
 func (w *writer) forgetRefusedAttr(up cib.AttrUpdate) {
 	w.refusedAttrs = slices.DeleteFunc(w.refusedAttrs, func(old cib.AttrUpdate) bool { return old.Node == up.Node && old.Name == up.Name })
 }

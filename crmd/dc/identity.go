@@ -82,11 +82,12 @@ func (s *nodeStates) syncQuorum() {
 	}
 }
 
-// awaitStartingControllers grants a grace period to the nodes that are in the ring without a controller. Call it
-// when the partition gains quorum.
+// awaitStartingControllers starts a grace period for each node that is in the ring without a controller. Call it when
+// the partition gains quorum.
 //
-// A DC that takes over without quorum does not record an earlier fencing, so a node's history may belong to a boot
-// that has been fenced. The controller starts a moment after its ring has formed, and then replaces that history.
+// Such a node may have just rebooted after being fenced. The CIB can still hold its old history, because a DC without
+// quorum does not record an earlier fencing. The grace period lets the node's controller start and replace that
+// history before the DC acts on it.
 func (s *nodeStates) awaitStartingControllers() {
 	for _, n := range s.Peers.All() {
 		s.Record(n).GrantGrace(s.Now.Mono)

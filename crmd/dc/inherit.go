@@ -18,10 +18,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// When a node joins, it reports its running and queued operations as pending records. The
-// DC may not know some of these operations, because a former DC ordered them or the node
-// began them on its own. The DC "inherits" such operations: it starts no action on a
-// related resource until they have ended.
+// When a node joins, it reports its running and queued operations as pending records. The DC may not know some of
+// these operations, because a former DC requested them or the node began them on its own. The DC "inherits" such
+// operations: it starts no action on a related resource until they have ended.
 
 // adoptPendingOps makes the DC track pending operations that it is not yet waiting for, so that the
 // next plan accounts for them. It adds the operations to the transition r. If r is nil and such
@@ -132,13 +131,12 @@ func (t *transitions) stillPending(f *runningAction) bool {
 	})
 }
 
-// mayBeQueued reports whether an unanswered action may still be queued in the executor, or
-// may still be running within its timeout. The timeout begins only when the action's agent
-// starts.
+// mayBeQueued reports whether an unanswered action may still be queued in the executor, or may still be running
+// within its timeout. The timeout begins only when the action's agent starts.
 //
-// A busy executor finishes at least one operation within the longest timeout of its
-// operations. An action is therefore late only if the executor has been silent for longer
-// than that. The wait is bounded, because the executor's queues are first in, first out.
+// Each operation ends within its timeout, so a busy executor must report some result within the longest of those
+// timeouts. An action is overdue only if the executor has been silent for longer than that. No action waits forever,
+// because the executor runs its queues in order.
 func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false
@@ -158,9 +156,10 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	return t.Now.Mono < since+longest+queueSlack
 }
 
-// noteSubmission handles a new or changed pending record. A node writes that record whenever it hands
-// the operation to its executor, which it does again if the executor has lost the first attempt.
-// Each attempt gets the whole timeout. The node limits the number of attempts.
+// noteSubmission restarts the timeouts of a node's actions when the node writes a pending record for one of them. The
+// node writes that record each time it submits the operation to its executor, including when it resubmits an
+// operation that the executor has lost. Each attempt thus gets the whole timeout. The node limits the number of
+// attempts.
 func (t *transitions) noteSubmission(key graph.Key) {
 	if t.run == nil {
 		return

@@ -47,7 +47,8 @@ func (j *joins) offerNewcomers() {
 		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
 	}
 	for _, m := range to {
-		// The recovery of such a node's resources must not continue before the node has reported what it runs.
+		// A node that has survived its fencing may still run resources. Stop their recovery until the node has
+		// reported what it runs.
 		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
 			j.transitions.invalidate(n.Name + " has returned without a reboot, although it was fenced")
 		}
@@ -144,8 +145,8 @@ func whyIncompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The DC has written an older operation history on this member's behalf, and may have
-		// overwritten the member's own newer write. The member must therefore join again.
+		// The member has written its own history, but the DC has also written an older one on the member's behalf.
+		// The DC's write may have come last, so the member must join again.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return
@@ -202,9 +203,8 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advanceState()
 }
 
-// hasHistory reports whether the CIB holds the operation history that a node has reported.
-// If the two differ, the node must write the history itself. The DC could overwrite a
-// result that the node wrote after sending its report.
+// hasHistory reports whether the CIB holds the operation history that a node has reported. If it does not, the node
+// must write the history itself, because a write by the DC could overwrite a newer result from the node.
 func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	lrm, err := document.Parse(said)
 	if err != nil {

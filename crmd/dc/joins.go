@@ -31,7 +31,7 @@ type joins struct {
 	late        map[messaging.MemberID]lateMember        // members that have not joined in time
 	features    map[messaging.MemberID]string            // the feature set of each member
 	speaks      map[messaging.MemberID]wire.Speaks       // the wire versions of each member
-	recorded    map[messaging.MemberID]int               // the join IDs in which the members' histories reached the CIB
+	recorded    map[messaging.MemberID]int               // the last join in which each member's history was saved
 	registering map[messaging.MemberID]int               // the join IDs of members that are being written to the CIB
 	unwritten   map[messaging.MemberID]*wire.JoinConfirm // the histories that members were asked to write
 	onOffer     func()                                   // called after new members were invited
@@ -143,8 +143,8 @@ func (j *joins) phase(m messaging.MemberID) join.Phase {
 	return j.round.Phase(m)
 }
 
-// isWaived reports whether the DC has stopped waiting for a member to join. The DC waits for a failed
-// member until the CIB shows the failure, because the scheduler would otherwise plan without fencing it.
+// isWaived reports whether the DC has stopped waiting for a member to join. If the member has missed its deadline,
+// the DC keeps waiting until the CIB shows it as failed. Otherwise the scheduler would not fence the member.
 func (j *joins) isWaived(m messaging.MemberID) bool {
 	if !j.hasFailedToJoin(m) {
 		return j.late[m].state != lateAwaited

@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file handles members that do not join in time. Such a controller may only be paused. When it
-// continues, it executes the orders that a former DC has sent it, because those orders precede the
-// change of the DC. It may also have results that the CIB lacks. The DC therefore plans nothing until
-// the member has reported its history, is known to run nothing, or has been declared failed.
+// This file handles members that do not join in time. The DC cannot simply ignore such a controller, which may only
+// be paused. When it resumes, it executes the commands that a former DC sent before the DC changed. It may also have
+// results that the CIB lacks. The DC therefore plans nothing until the member has reported its history, is known to
+// run nothing, or has been declared failed.
 
 // hungControllerLimit is how long the service manager lets a controller hang before restarting it.
 const hungControllerLimit = 20 * time.Second
@@ -36,7 +36,7 @@ func (j *joins) onJoinTimeout() {
 			j.late[m] = j.reviewLateMember(m, n)
 		}
 		if j.hasFailedToJoin(m) {
-			wait = joinRetryInterval // Only the CIB has yet to show the failure.
+			wait = joinRetryInterval // Check again soon whether the CIB shows the failure.
 		}
 	}
 	if !j.joinsSettled() {
@@ -51,7 +51,7 @@ func (j *joins) onJoinTimeout() {
 func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember {
 	late, known := j.late[m]
 	if !known {
-		// The answer of a healthy member is delayed while the ring forms again.
+		// Allow extra time, because even a healthy member cannot answer while the ring is reforming.
 		late.deadline = j.Now.Mono + hungControllerLimit + j.Timeouts.Reform()
 		j.Record(n).Missing = nodes.MarkAt(j.Now.Mono)
 	}
@@ -67,23 +67,23 @@ func (j *joins) reviewLateMember(m messaging.MemberID, n *peer.Node) lateMember 
 		late.state = lateFailed
 		j.Log(step.Error, "treating a node as failed because its controller does not join", "node", n.Name, "phase", phase)
 		if j.Seen.Attr(n.UUID(), "shutdown") != "" {
-			// The scheduler would not fence a node that is shutting down. A later join restores the request.
+			// Delete the shutdown request, because the scheduler does not fence a node that is shutting down. The
+			// node repeats its request if it joins later.
 			j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, nil)
 		}
 	}
 	return late
 }
 
-// isAccountedFor reports whether the DC can safely plan without a member that has not joined. The
-// member must have no outstanding orders from a former DC, and the CIB must show every resource
-// that the member runs. The DC knows this either from the member's own report, or because the node
-// has not joined since it was stopped or fenced.
+// isAccountedFor reports whether the DC can safely plan without a member that has not joined. That is safe if the
+// member has no unfinished commands from a former DC and the CIB shows every resource that it runs. The DC can know
+// this from the member's own report. It also knows this if the node was stopped or fenced and has not joined since.
 func (j *joins) isAccountedFor(m messaging.MemberID, n *peer.Node) bool {
 	if report := j.unwrittenReport(m); report != nil {
 		return !showsActivity(report)
 	}
 	if j.recorded[m] == j.round.JoinID(m) {
-		return true // Only the DC's own writes are outstanding.
+		return true // The history is in the CIB, and the join waits only for the DC's own writes.
 	}
 	down := document.Get(j.NodeState(n.UUID()), "expected") == "down" && !j.Record(n).RefutesFencing()
 	return !j.Stale && down && !j.Runs(n.UUID())

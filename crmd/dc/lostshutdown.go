@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A request to shut down does not prove a shutdown. Like Pacemaker's, the scheduler takes an absent node
-// with such a request to be down unless its history shows an active resource. But the history is incomplete
-// after a refresh, or while the node is being probed.
+// A node that has requested a shutdown may be lost before it completes the shutdown. As in Pacemaker, the scheduler
+// assumes that such a node is safely down unless its history shows an active resource. That assumption is unsafe,
+// because the history is incomplete after a refresh and while the node is being probed.
 
-// dropLostShutdowns returns the CIB to pass to the scheduler, without the shutdown requests of the nodes whose
-// controllers disappeared unexpectedly. It also deletes those requests from the live CIB, so that the status
-// shows the nodes as unclean. A node that returns repeats its request when it joins.
+// dropLostShutdowns returns the CIB to pass to the scheduler. If a node's controller has disappeared unexpectedly,
+// the result omits that node's shutdown request. The method also deletes the request from the live CIB, so that the
+// status shows the node as unclean. A node that returns repeats its request when it joins.
 func (t *transitions) dropLostShutdowns(root *etree.Element) *etree.Element {
 	if !t.Options.Bool("stonith-enabled") {
 		return root

@@ -26,8 +26,8 @@ import (
 // erases the only record of the migration. The DC therefore deletes the resource's history
 // on the target. The scheduler then probes the resource there before starting it anywhere.
 
-// unprobedAttr lists the migrations whose history on the target still has to be deleted. The
-// next DC reads the list and completes the deletions.
+// unprobedAttr is a node_state attribute of a migration's source. It lists the interrupted migrations for which the
+// DC has yet to delete the resource's history on the target. If the DC changes, the next DC completes the deletions.
 const unprobedAttr = status.UnprobedMigrationsAttr
 
 // A migration is a live migration whose source was lost.
@@ -48,10 +48,9 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 	}
 }
 
-// onMigrationSourceFenced arranges a new probe on the target of each live migration whose source
-// node was fenced. Call it before erasing the source's operation history. A new DC then always
-// finds one of three signs of the migration: the operation record, [unprobedAttr], or a target that
-// needs a probe.
+// onMigrationSourceFenced arranges a new probe on the target of each live migration from the given fenced node. Call
+// it before erasing that node's operation history, so that the migration is not forgotten if the DC changes. A new DC
+// then finds the migration's record, an entry in [unprobedAttr], or a target that needs a probe.
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {

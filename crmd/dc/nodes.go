@@ -38,7 +38,8 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 	}
 	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
 		if j.Runs(document.ID(former)) {
-			// Fence devices know a machine by its name, which now belongs to the new node.
+			// Fencing the old ID would not help, because fence devices use the name, which now refers to the new
+			// node.
 			j.Log(step.Error, "a node has joined with a new ID while resources were active under its old ID; "+
 				"assuming that those resources either run on this node or are stopped",
 				"node", n.Name, "was", document.ID(former))

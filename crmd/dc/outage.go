@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// OnOutage shows in the status which daemons a node reports as unusable.
+// OnOutage records in the status section which daemons a node reports as unusable.
 //
-// If the executor is unusable and no other node can take over, the timeouts of the node's actions begin
-// again. Those actions have not run, and recording them as failed would keep their resources stopped
+// If the node's executor is unusable and no other node can take over, OnOutage also restarts the timeouts of the
+// node's actions. Those actions have not run. If they were recorded as failed, their resources would stay stopped
 // after the executor has returned.
 func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	if slices.Contains(strings.Fields(o.Daemons), string(step.ExecutorDaemon)) && !d.hasUsableNode() {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A DC whose CIB may be outdated first waits for the missing CIB daemons. If they stay away, it plans as
-// a partition without quorum does under no-quorum-policy=freeze. Healthy resources then keep running, and
-// stops after a failure, a shutdown request or the loss of a ticket are not held up.
+// This file handles a DC whose CIB may be outdated. The DC first waits for the missing CIB daemons. If they stay
+// away, it plans as if it had no quorum and no-quorum-policy were "freeze". Healthy resources then keep running. The
+// DC can still stop a resource after a failure, a shutdown request or the loss of a ticket.
 
 // followCIBCheck requests a new plan when the DC begins or ceases to distrust its CIB.
 func (t *transitions) followCIBCheck() {

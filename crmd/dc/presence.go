@@ -44,7 +44,7 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	case r.Clean():
 		return presenceDown
 	case r.Vanished() && expected != "down":
-		return presenceLost // The CIB must keep saying so after a loss of the status section.
+		return presenceLost // The node must stay lost even if the status section was erased.
 	case !missing || s.Now.Mono < since+s.Options.Duration("dc-deadtime"):
 		return presenceActual
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// recoverErasedHistories makes a member join again if its whole history has been erased after it reported that
-// history. The erasure that follows a fencing can reach the CIB after a node that was only cut off has returned.
+// recoverErasedHistories makes a member join again if the history that it reported has been erased from the CIB. This
+// can happen to a node that was only cut off by its fencing: the node may rejoin before the DC's deletion of its
+// history reaches the CIB.
 func (j *joins) recoverErasedHistories(diffs []view.Difference) {
 	for _, diff := range diffs {
 		n := j.Peers.ByUUID(diff.UUID)

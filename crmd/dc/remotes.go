@@ -16,9 +16,9 @@ import (
 // The node that holds the connection to a remote node writes that node's state. The DC writes only the
 // facts that the holder cannot know.
 
-// markGuestsDown marks a guest node as down once its container has stopped or its host has been
-// fenced. The graph represents that moment as a pseudo event, which the transition engine does
-// not report.
+// markGuestsDown marks a guest node as down once its container has stopped or its host has been fenced. The graph has
+// a pseudo event for that moment. The transition engine does not report pseudo events, so the method checks whether
+// the event's inputs are done.
 func (t *transitions) markGuestsDown() {
 	r := t.run
 	if r == nil || len(r.guests) == 0 {

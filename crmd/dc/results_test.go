@@ -15,7 +15,7 @@ import (
 
 // While a probe runs, the scheduler plans as if the resource were stopped. A probe with any other
 // result must count as failed, or the next graph would start the resource a second time.
-func TestOnFailIgnoreDoesNotExcuseAProbe(t *testing.T) {
+func TestUnexpectedProbeResultFailsDespiteOnFailIgnore(t *testing.T) {
 	for op, want := range map[string]replan.State{"monitor": replan.Failed, "start": replan.Done} {
 		d := controllerWith(t, "")
 		d.transitions.startTransition(graphOf(graph.Action{
@@ -31,7 +31,7 @@ func TestOnFailIgnoreDoesNotExcuseAProbe(t *testing.T) {
 	}
 }
 
-func TestFailedRoleChangeIsNeverWaived(t *testing.T) {
+func TestFailedRoleChangeLeavesRoleUncertainUnlessIgnored(t *testing.T) {
 	for _, tc := range []struct {
 		task, rc, onFail string
 		open             bool

@@ -63,9 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The new plan omits actions that completed during the scheduler run, such as the DC's own
-		// shutdown. But that shutdown takes effect only when its transition ends, so it has to be
-		// planned again.
+		// The DC's own shutdown action completed during the scheduler run, so the new plan omits it. The DC would
+		// have left only at the end of the previous transition, which has now been replaced. The shutdown must
+		// therefore be planned again.
 		t.schedule("the shutdown of the DC is not in the new plan")
 	}
 	if len(plan.Held) > 0 {

@@ -12,9 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A transition counts as "terminated" if it was not aborted but still ended with actions
-// that could not run. No further event may arrive, so the DC plans again after a delay
-// that doubles each time.
+// A transition is "terminated" if it ends with actions that could not run, although it was not aborted. The DC cannot
+// count on another event to trigger the scheduler, so it plans again after a delay that doubles each time.
 const (
 	retryTerminated = 2 * time.Second
 	maxDoublings    = 9
@@ -123,14 +122,15 @@ func (t *transitions) recheck() {
 // [transitions.scheduleFollowUp] requests, in case a placement never settles.
 const maxFollowUps = 3
 
-// scheduleFollowUp requests another scheduler run after a transition that started an instance of a
-// globally unique clone. As in Pacemaker, the scheduler may need several runs to gather
-// such instances on the node that a colocated resource prefers. Without the extra run, the
-// remaining moves would restart that resource at some later time, after an unrelated
-// event.
+// scheduleFollowUp requests another scheduler run if the finished transition may have made further actions possible.
+// This applies after three kinds of action.
 //
-// Another run also follows an action that the scheduler has marked, such as the fencing of a node in
-// maintenance, and the stop of a connection, which may have to start again with a new address.
+// The first is the start of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
+// runs to gather such instances on the node that a colocated resource prefers. Without the extra run, the remaining
+// moves would restart that resource later, after an unrelated event.
+//
+// The second is an action that the scheduler has marked, such as the fencing of a node in maintenance. The third is
+// the stop of a remote connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
 	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough

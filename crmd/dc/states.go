@@ -58,19 +58,20 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. A node
-// that left with active resources may be marked only while the CIB still holds its operation
-// history, because that history shows the resources.
+// isExpectedDown reports whether the DC may mark a node as intentionally down in the CIB. If the node left with
+// active resources, the DC may do so only while the CIB holds the node's operation history. Without that history, the
+// scheduler would assume that the resources have stopped.
 func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
 
-// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down
-// in the CIB. The CIB must say that such a node is expected to be a member, even if the
-// status section was lost. Otherwise the scheduler would assume that the absent node was
-// shut down cleanly. A node that left with active resources counts as lost too once its entry
-// is gone, because nothing shows those resources any more.
+// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down in the CIB. The DC must mark
+// such a node as an expected member, even after a loss of the status section. Otherwise the scheduler would assume
+// that the node was shut down cleanly.
+//
+// The result is also true if a node left with active resources and its node_state has since disappeared. The CIB then
+// has no other trace of those resources.
 func (s *nodeStates) wasLost(n *peer.Node) bool {
 	r, state := s.Record(n), s.NodeState(n.UUID())
 	return r.Is(nodes.Lost) && document.Get(state, "expected") != "down" || r.Is(nodes.Detached) && !n.Ring && state == nil
@@ -155,7 +156,7 @@ func (s *nodeStates) verifyCIB() {
 	}
 	if document.Get(s.Root, "dc-uuid") != s.UUID() {
 		s.writeIdentity()
-		s.rescanMigrations() // A deletion that was to cause a probe may have had no effect.
+		s.rescanMigrations() // History deletions had no effect while the CIB named another DC.
 	}
 	s.writer.repeatAttrs()
 	s.lastQuorum = ""

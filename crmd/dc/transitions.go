@@ -49,7 +49,7 @@ type transitions struct {
 	concurrent *run       // the transition that was running when the scheduler run began, or nil
 
 	settled    bool // some DC has run the scheduler since the cluster started
-	distrusted bool // the CIB was distrusted after the previous event
+	distrusted bool // the DC distrusted its CIB at the last check
 	released   bool // this node was told to shut down, so it makes no more decisions
 
 	progress map[string]time.Duration    // when each node's executor last finished an action, by node name

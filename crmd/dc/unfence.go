@@ -63,9 +63,9 @@ func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
 	return ""
 }
 
-// A node can lose access to its disks although its fencing does not complete: the next device of the
-// level may fail, or the DC may be gone by the time the device acts. Unless it is unfenced, the node
-// would stay a member and receive resources that cannot write.
+// A node can lose access to its disks even if its fencing does not complete. For example, one device may cut it off
+// and the next device of the level may fail, or the DC may be gone by the time the device acts. Such a node must be
+// unfenced. Otherwise it would stay a member and receive resources that cannot write to their disks.
 
 // noteCutOff records that a fence device has cut a node off from storage or the network.
 func (f *fencer) noteCutOff(target string) {
@@ -76,9 +76,9 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// checkUnfencingNeeded checks at the end of a fencing operation whether the target needs
-// unfencing. An abandoned operation may have cut its target off from storage without
-// reporting it. So may a level whose success the DC has rejected.
+// checkUnfencingNeeded requires a target to be unfenced again if a fencing may have cut it off from storage without
+// taking it down. Call it at the end of a fencing operation. The target may have been cut off even if the operation
+// was abandoned, or if the DC has rejected a device's report of success.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) {

@@ -44,13 +44,13 @@ func (w *writer) isWriting() bool { return len(w.inFlight) > 0 }
 // hasRefusals reports whether the CIB may lack a node state or the quorum flag because a write has failed.
 func (w *writer) hasRefusals() bool { return w.refused }
 
-// forgetRefusals is called when the writes that the CIB lacks are repeated.
+// forgetRefusals resets the result of hasRefusals. Call it when retrying the failed writes.
 func (w *writer) forgetRefusals() { w.refused = false }
 
-// waitDeadline returns when the writer stops waiting for the CIB to show its writes.
+// waitDeadline returns the time at which the writer stops waiting for its writes to appear in the local CIB.
 func (w *writer) waitDeadline() time.Duration { return w.requiredSince + versionTimeout }
 
-// forgetVersion stops waiting for a version of a CIB that has been replaced.
+// forgetVersion stops waiting for the CIB to reach the required version. Call it after the CIB was replaced.
 func (w *writer) forgetVersion() { w.required = cib.Version{} }
 
 // isDeleting reports whether this DC is deleting a part of a node's status.

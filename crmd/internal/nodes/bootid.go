@@ -3,5 +3,6 @@
 
 package nodes
 
-// BootIDAttr is the transient attribute that names the boot to which a node's transient attributes belong.
+// BootIDAttr is a transient attribute that holds a boot ID. It tells during which boot the node's other transient
+// attributes were set.
 const BootIDAttr = "#boot-id"

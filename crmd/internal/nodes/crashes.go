@@ -36,8 +36,8 @@ func (c *crashHistory) died(now time.Duration) {
 	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
 }
 
-// beginGrace starts a grace period for restarting the node's controller. It does nothing
-// if a controller has already died since the node last completed a join.
+// beginGrace starts the grace period in which the node's controller may be restarted. It does nothing if a controller
+// has died since the node last completed a join, so that repeated crashes cannot extend the period.
 func (c *crashHistory) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
@@ -87,14 +87,13 @@ func (r *Record) NoteOperations(summary string) (changed bool) {
 	return changed
 }
 
-// CheckCrashLoop begins or ends a crash loop or an evacuation if that is due. It returns the time at
-// which it must be called again. Call it also whenever the node's controller dies or sends an
-// [Introduction].
+// CheckCrashLoop updates whether the node is in a crash loop or is being evacuated. It returns the time at which it
+// must be called again. Call it also whenever the node's controller dies or sends an [Introduction].
 //
-// A crash loop begins when a controller dies again after the grace period, with no join in between. It also
-// begins after crashLimit deaths within crashWindow. Without fencing, those deaths first begin an evacuation,
-// and the crash loop begins only when the evacuation has stopped making progress. A controller that lives longer
-// than the grace period leaves the DC time to work, so its death begins no evacuation.
+// A crash loop begins when a controller dies again after the grace period, with no join in between. It also begins
+// after crashLimit deaths within crashWindow. If fencing is disabled, those deaths begin an evacuation instead, and
+// the crash loop begins only when the evacuation stops making progress. No evacuation begins if the last controller
+// lived longer than the grace period, because the DC can do its work between such crashes.
 func (r *Record) CheckCrashLoop(now, grace time.Duration, fencing bool) (next Mark) {
 	c := &r.crashes
 	switch {

@@ -28,8 +28,8 @@ type Report struct {
 	CutsOff bool
 	// NeedsUnfencing is set if any device of the level cuts nodes off, so that the machine may still be running.
 	NeedsUnfencing bool
-	// ProvesIdle is set if the result shows that nothing runs on the node, whether or not the
-	// machine was reset. A node without a controller then need not leave the ring.
+	// ProvesIdle is set if the result proves that nothing runs on the node, even if the machine was not reset. If the
+	// node has no controller, its fencing is then confirmed although the node stays in the ring.
 	ProvesIdle bool
 	// LeaveBy is the latest time at which the ring would notice that the machine was
 	// switched off. A node that leaves the ring after this time survived the fencing and
@@ -41,7 +41,7 @@ type Report struct {
 
 	controller messaging.MemberID // the controller that received the report
 	exited     bool               // a controller has exited since the report, so the machine has survived
-	announced  bool               // the DC has sent the message that a Verdict asked for
+	announced  bool               // the DC has announced its Verdict on this report
 }
 
 // Report returns the fencing report that led to the current state. It is valid in the
@@ -73,8 +73,9 @@ func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport discards the fencing report if the node has a later controller. Call it when a DC may have admitted that
-// controller. A DC that never saw the report sends no [Verdict], and may unfence the node and give it resources.
+// endReport discards the fencing report if the node has a new controller that did not receive the report. Call it
+// when a DC may have admitted that controller. If that DC never saw the report, it may have unfenced the node and
+// started resources there, so the report no longer holds.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -105,8 +106,8 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// AwaitsIdle reports whether the node's fencing is confirmed as soon as the CIB shows no active
-// resource there; see [Record.Idle].
+// AwaitsIdle reports whether the confirmation of the node's fencing waits only for the CIB to show that no resource
+// is active on the node; see [Record.Idle].
 func (r *Record) AwaitsIdle() bool { return r.Is(Unconfirmed) && r.report.exited && !r.hasController() }
 
 // A Verdict is the outcome of checking whether a node is really down after a fence device has

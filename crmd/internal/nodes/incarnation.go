@@ -21,8 +21,8 @@ type identity struct {
 	// previousRun identifies the controller process that the node had before it left the
 	// cluster.
 	previousRun string
-	// mayHaveRejoined is set if the node may have joined another partition since it left. Any
-	// controller may then have joined in place of previousRun.
+	// mayHaveRejoined is set if the node may have joined another partition since it left. In that case previousRun
+	// may be out of date, because the node may have joined with a newer controller.
 	mayHaveRejoined bool
 
 	enteredAt time.Duration // when the node last entered the ring
@@ -47,7 +47,7 @@ type Introduction struct {
 func (r *Record) Identify(in Introduction, now time.Duration) {
 	id := &r.identity
 	if id.boot == "" && r.Is(Unconfirmed) {
-		id.boot = r.report.Event.BootID // This controller knows the fenced boot's ID only from the report.
+		id.boot = r.report.Event.BootID // Use the boot ID from the fencing report, for lack of any other.
 	}
 	comparable := id.boot != "" && in.Boot != ""
 	rebooted := comparable && id.boot != in.Boot
@@ -67,7 +67,8 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// If the node has a boot ID, attributes of an earlier boot are recognized without previousRun.
+	// If the node may have rejoined elsewhere and reports a boot ID, accept its current controller as previousRun.
+	// That is safe because the boot ID still reveals any attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -77,14 +78,15 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	}
 }
 
-// LearnBoot records a boot ID that another controller has seen, unless this controller has met the node itself.
+// LearnBoot records a boot ID that another controller has seen for the node. It does nothing if this controller has
+// heard from the node directly.
 func (r *Record) LearnBoot(boot string) {
 	if id := &r.identity; boot != "" && id.boot == "" && id.run == "" && !id.voted && !r.hasController() {
 		id.boot, id.bootIDStale = boot, true
 	}
 }
 
-// Joined notes that the node's controller has completed its join.
+// Joined records that the node's controller has completed its join.
 func (r *Record) Joined(now time.Duration) {
 	r.identity.joinedAt = now
 	r.identity.isAway, r.identity.mayHaveRejoined, r.identity.previousRun = false, false, r.identity.run
@@ -92,8 +94,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.endReport(now)
 }
 
-// StartedBeforeJoinOf reports whether the controller of node r was already in the process group
-// when the other node last completed a join.
+// StartedBeforeJoinOf reports whether this record's controller was already in the process group when the other node
+// last completed a join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -112,7 +114,8 @@ func (r *Record) Working() bool { return r.Is(Member, Stopping) && r.inRing && r
 // recoveredAfter is how long a new controller needs to notice and report that a daemon keeps crashing.
 const recoveredAfter = 12 * time.Second
 
-// Recovered reports whether the node has joined, and its controller has found the executor and the CIB daemon usable.
+// Recovered reports whether the node has joined and its executor and CIB daemon are usable. The node's controller
+// must have run for long enough to notice a daemon that keeps crashing.
 func (r *Record) Recovered(now time.Duration) bool {
 	return r.Working() && !r.Away() && !r.VitalOutage && now >= r.crashes.startedAt+recoveredAfter
 }
@@ -147,8 +150,7 @@ func (r *Record) BootedAt() time.Duration {
 // running. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
-// Outlived reports whether the node is known to have rebooted after it reported the given
-// boot ID.
+// Outlived reports whether the node is known to have rebooted since the boot with the given ID.
 func (r *Record) Outlived(boot string) bool {
 	return boot != "" && r.identity.boot != "" && r.identity.boot != boot
 }

@@ -24,20 +24,20 @@ const lateAnswerLimit = 5 * time.Second
 // A lateReport is a successful result that arrived after its target had rebooted.
 type lateReport struct {
 	Report
-	orderedAt time.Duration // when the first device of the operation was ordered to act
+	orderedAt time.Duration // when the operation's first device was told to act
 	arrived   Mark          // not set if there is no such result
 }
 
-// MayGetResources records that the node was ordered to run a resource operation other than
-// a probe.
+// MayGetResources records that the DC has told the node to run a resource operation other than a probe.
 func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now, r.identity.boot }
 
-// MayGetMigration records that another node was ordered to migrate a resource to this one. Unlike the node's own
-// operations, the migration can outlast a reboot of the node.
+// MayGetMigration records that the DC has told another node to migrate a resource to this node. Unlike this node's
+// own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the node was ordered to run a probe. The operations of earlier boots then stop
-// counting: they ended with their boot, and the probe shows that the DC no longer sees their history.
+// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted and joined since its last
+// other operation, the record forgets that operation. The reboot has ended its effect, and the probe shows that the
+// DC no longer relies on the old history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
 		r.usedAt = 0
@@ -55,21 +55,20 @@ func (r *Record) FenceLate(report Report, orderedAt, now time.Duration) {
 	r.late = lateReport{Report: report, orderedAt: orderedAt, arrived: MarkAt(now)}
 }
 
-// Heard notes a message from the node's controller. The message shows that the node is
-// alive despite any earlier fencing result.
+// Heard records that a message has arrived from the node's controller. The message proves that the node is alive,
+// despite any earlier fencing result.
 func (r *Record) Heard() { r.late = lateReport{} }
 
 // HasLate reports whether there is a late fencing result for [Record.ConfirmLate] to
 // consider.
 func (r *Record) HasLate() bool { return r.late.arrived.Set }
 
-// ConfirmLate marks a lost node as fenced on the basis of a result from [Record.FenceLate]. The
-// node must have been lost at about the time of that result. Its present boot must also have
-// received no resources since the fence device was ordered to act.
+// ConfirmLate marks a lost node as fenced if a result from [Record.FenceLate] explains the loss. This requires that
+// the node was lost at about the time of that result. It also requires that the rebooted node has received no
+// resources since the fence device was told to act.
 //
-// The "empty" argument is true if the CIB shows that the node has been probed and runs nothing. The
-// argument is ignored until the node has joined, because until then the CIB still holds the
-// operation history from before the reboot.
+// The "empty" argument is true if the CIB shows that the node has been probed and runs nothing. That counts only
+// after the node has joined, because until then the CIB holds the operation history from before the reboot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.arrived.Set || r.isPresent() {

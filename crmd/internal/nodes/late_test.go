@@ -108,7 +108,7 @@ func TestLateFencingIgnoresOnlyOperationsOfAnEarlierBoot(t *testing.T) {
 	}
 }
 
-func TestLearnedBootNeverReplacesAnObservedOne(t *testing.T) {
+func TestBootIDFromPeerNeverReplacesObservedBootID(t *testing.T) {
 	for observed, want := range map[Introduction]string{{}: "told", {Boot: "seen"}: "seen", {Run: "older release"}: ""} {
 		r := (&Registry{}).Get("1")
 		if observed != (Introduction{}) {

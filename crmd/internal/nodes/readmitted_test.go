@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestCutOffEndsWhenALaterControllerMayHaveJoined(t *testing.T) {
+func TestNodeIsNoLongerCutOffOnceNewControllerMayHaveJoined(t *testing.T) {
 	first, later := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 1, Client: 2}
 	for _, row := range []struct {
 		name   string

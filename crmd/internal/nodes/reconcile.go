@@ -21,12 +21,12 @@ type Entry struct {
 	Active bool
 }
 
-// Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the
-// whole CIB was replaced, as happens when partitions merge. The zero Entry stands for a missing one.
+// Reconcile updates the record from the node's entry in the CIB. The caller specifies whether the whole CIB was
+// replaced, as happens when partitions merge. Pass the zero Entry if the CIB has no entry for the node.
 //
-// If the CIB shows the node as down, the record copies that state, so the state survives a loss of
-// the status section. If the CIB shows the node as a member again, an unverified record discards
-// its own state. After [Registry.Distrust], it also does so if the CIB says nothing about the node.
+// If the CIB shows the node as down, the record copies that state, so the state survives a loss of the status
+// section. If the CIB shows the node as a member again, an unverified record stops treating the node as down. After
+// [Registry.Distrust], the same happens if the CIB has no entry for the node.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if !e.Down && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
@@ -61,7 +61,7 @@ func (r *Record) trustsDownEntry(e Entry) bool {
 	return r.Is(Unknown, Pending)
 }
 
-// Idle notes that the node's history shows no active resource.
+// Idle records that the node's history shows no active resource.
 func (r *Record) Idle(now time.Duration) {
 	if r.AwaitsIdle() {
 		r.Apply(fenceConfirmed, now)
@@ -69,5 +69,5 @@ func (r *Record) Idle(now time.Duration) {
 	r.Apply(resourcesStopped, now)
 }
 
-// Recorded reports whether the CIB has shown that the node is down.
+// Recorded reports whether the CIB has shown the node as down since the record's state last changed.
 func (r *Record) Recorded() bool { return r.recordedAsDown }

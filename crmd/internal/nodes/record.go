@@ -90,12 +90,12 @@ func (r *Record) ExpectedDown() bool {
 // Clean reports whether the node is down and known to run nothing that could conflict with other nodes.
 func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fenced, CutOff) }
 
-// IsStopped reports whether this controller has seen the node shut down with no active
-// resource, and the node cannot have joined another partition since.
+// IsStopped reports whether the node is certain to be stopped. That is the case if this controller saw the node shut
+// down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// SawLeave reports whether the controller of node r was already in the process group when the other
-// node's last controller left.
+// SawLeave reports whether this record's controller was already in the process group when the other node's most
+// recent controller left.
 func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.

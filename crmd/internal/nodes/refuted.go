@@ -3,8 +3,8 @@
 
 package nodes
 
-// RefutesFencing reports whether a node is back in the group with the boot that a confirmed fencing should have
-// ended. Until such a node has joined, it may run resources that the CIB no longer shows.
+// RefutesFencing reports whether the node has returned to the group without a reboot, although its fencing was
+// confirmed. Until such a node has joined, it may run resources that the CIB no longer shows.
 func (r *Record) RefutesFencing() bool {
 	id, report := &r.identity, &r.report
 	sameBoot := id.voted && id.boot != "" && id.boot == report.Event.BootID

@@ -149,7 +149,7 @@ var transitions = map[State]map[Input]State{
 		fenceConfirmed:   Fenced,
 	},
 	Stopping: {
-		JoinConfirmed:         Member, // The order was meant for the node's previous controller.
+		JoinConfirmed:         Member, // The shutdown command was for an earlier controller.
 		ControllerJoined:      Member,
 		ControllerDied:        Detached,
 		ControllerUnreachable: Detached,

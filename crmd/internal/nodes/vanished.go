@@ -3,8 +3,8 @@
 
 package nodes
 
-// Vanished reports whether this controller has seen the node's last controller disappear, and the node
-// is not known to have been stopped or fenced since. Such a node may still run resources.
+// Vanished reports whether the node's controller has disappeared and the node may still run resources. It returns
+// false if this controller did not see the controller disappear, or if the node is known to be stopped or fenced.
 func (r *Record) Vanished() bool {
 	return r.goneAt > 0 && !r.hasController() && !r.ExpectedDown() && !r.Is(Stopping)
 }

@@ -24,8 +24,8 @@ type Resource struct {
 	ID       string
 	Agent    lrmd.Agent
 	Promoted bool
-	// SkipDemotion is set if a promoted resource has to be stopped without a demotion, because the
-	// demotion has failed. Resources that must stop after the demotion wait for the stop instead.
+	// SkipDemotion is set if the resource's demotion has failed, so that it must be stopped while it is promoted. Any
+	// resource that would wait for the demotion waits for the stop instead.
 	SkipDemotion bool
 	// StopFailed is set if the resource's stop has just failed. Resources that must stop after it keep
 	// running.
@@ -111,7 +111,8 @@ func (n Node) buildHistory() *etree.Element {
 		case r.StopFailed:
 			records.Add(lrmd.Result{Op: op, CallID: i + 2, ExitCode: outcome.GenericError}, history.OriginRefresh, nil)
 		case r.Promoted && r.SkipDemotion:
-			// The record of a failed demotion would bring in its on-fail policy, which may forbid the stop.
+			// Record the demotion as pending, not as failed. For a failed demotion, the scheduler would apply the
+			// on-fail policy, which may forbid the stop.
 			records.Add(history.Pending(op, time.Time{}), history.OriginRefresh, nil)
 		}
 	}
