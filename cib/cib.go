@@ -39,9 +39,10 @@ const (
 	OpSync       Op = "cib_sync"
 )
 
-// OpDeleteAttrs deletes transient attributes. Its data is a status element that lists, under each
-// node_state, the nvpairs to delete from that node. Pacemaker has no such operation. A live CIB uses
-// it to apply an [AttrUpdate], and refuses it from clients.
+// OpDeleteAttrs deletes transient attributes. The request's data is a status element with one
+// node_state per node, which lists the nvpairs to delete. The operation does not exist in Pacemaker and
+// is for internal use: a live CIB uses it to apply an [AttrUpdate], but does not accept it from
+// clients.
 const OpDeleteAttrs Op = "cib_delete_attrs"
 
 // A Request asks for one operation on the CIB. It is applied by every replica
@@ -77,10 +78,12 @@ type Request struct {
 	// The cluster remembers the latest 4096 IDs, as long as at least one replica keeps
 	// running and all nodes run a release that supports IDs.
 	ID string
-	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon
-	// as a majority of the replicas have applied it in memory. An [OpSync] with HeldOnly does not wait
-	// for absent replicas either: it fails with CodeOld if this node's copy may lack their writes.
-	// If its Data is <ring seq="N"/>, it also fails until the daemon has seen the ring with that number.
+	// HeldOnly makes a write return without waiting for any disk. The write is acknowledged as soon as a
+	// majority of the replicas have applied it in memory.
+	//
+	// An [OpSync] request normally also waits for replicas that have not joined yet, because they may have
+	// writes that this node lacks. With HeldOnly, it fails with CodeOld instead of waiting. If the
+	// request's Data is <ring seq="N"/>, the request also fails until the daemon has seen ring N.
 	HeldOnly bool
 }
 
@@ -104,9 +107,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// The Line field lets [WatchAfter] resume a watch from this change. It identifies an
-	// uninterrupted sequence of changes in which no version number occurs twice. It is "" if a
-	// watch cannot be resumed from this change.
+	// Line is the token that [WatchAfter] needs to resume a watch from this change. It is "" if resuming is
+	// impossible. Changes have the same token if they belong to one uninterrupted sequence, in which no
+	// version number occurs twice.
 	Line string
 }
 
@@ -200,8 +203,9 @@ type AttrUpdate struct {
 	Groups     []string // see Request.Groups
 	// ID deduplicates retries like Request.ID, so that "value++" increments only once.
 	ID string
-	// IfDC, unless it is empty, makes the update of a transient attribute fail with CodeOld if dc-uuid
-	// has another value. It is ignored while a node runs a release that does not support it.
+	// IfDC, if set, is the ID of the node that must be the DC. If dc-uuid has another value, the update of
+	// a transient attribute fails with CodeOld. The field is ignored while any node runs a release that
+	// does not support it.
 	IfDC string
 }
 
@@ -209,10 +213,10 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
-// AttrDiscarded is the name of a transient attribute. A node sets it after saving a
-// configuration whose changes were lost when partitions merged. The value gives the serial
-// number and the version of the most recently saved configuration, such as "3 0.42". The
-// attribute is removed when all saved configurations have been restored or dismissed.
+// AttrDiscarded is the transient attribute that reports configuration changes lost in a merge of
+// partitions. A node sets it after saving a copy of the losing configuration. The value is the serial
+// number and the version of the latest copy, such as "3 0.42". The attribute is removed once an
+// administrator has restored or dismissed all copies.
 const AttrDiscarded = "cib-discarded"
 
 // An Attr is one transient node attribute.

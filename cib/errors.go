@@ -80,7 +80,7 @@ type Error struct {
 	Msg  string // uses Pacemaker's wording if there is one, such as "File exists"
 	// Output is the <failed> element as XML text, or nil.
 	Output []byte
-	// What holds the value that [Error.Outcome] returns.
+	// What is the outcome of the request, as returned by [Error.Outcome].
 	What Outcome
 }
 

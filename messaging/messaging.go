@@ -65,10 +65,9 @@ type Message struct {
 	Transitional bool
 }
 
-// A ConfigChange announces the group's new membership. All members that are in two
-// consecutive configurations have received the same messages between them (virtual
-// synchrony). A member that was absent for a long time can appear in both Left and Joined,
-// so a reader must handle the list Left first.
+// A ConfigChange announces the group's new membership. Members that stay in the group from one
+// ConfigChange to the next receive the same messages in between (virtual synchrony). A member that was
+// absent for a long time can appear in both Left and Joined. Process Left before Joined.
 type ConfigChange struct {
 	Ring    RingID
 	Members []MemberID // sorted by node, then client
@@ -144,7 +143,7 @@ type QuorumView struct {
 	Quorum        uint32
 	Self          NodeID
 	Nodes         []Node // members and configured nodes, sorted by ID
-	WaitForAll    bool   // there are enough votes, but not all nodes have been seen yet
+	WaitForAll    bool   // quorum is withheld despite enough votes, until all nodes have been seen
 	Flags         []string
 }
 

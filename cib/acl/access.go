@@ -21,9 +21,8 @@ const (
 	Write
 )
 
-// forChild returns a user's right to a child element. The receiver is the user's right to the
-// parent. The set k holds the permission types (read, write, deny) that apply directly to the
-// child.
+// forChild returns a user's right to a child element, given the user's right r to its parent. The
+// argument holds the permission types (read, write, deny) that select the child itself.
 func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -41,7 +40,7 @@ type Access struct {
 	root   *etree.Element
 	marks  map[*etree.Element]kind
 	rights map[*etree.Element]Right // has no entry for elements with the right None
-	secret map[*etree.Element]bool  // history entries whose digests cover hidden parameters
+	secret map[*etree.Element]bool  // true for operation history entries whose digests must be hidden
 	denies bool                     // at least one rule is a deny rule
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A difference collects the elements that a write changed or created, so that the user's
-// permissions for them can be checked in the new document. The err field is set if a change has
-// already been denied.
+// A difference lists the elements that a write changed or created. The user's permissions for those
+// elements are checked later, in the new document. The err field is set if a change has already been
+// denied.
 type difference struct {
 	changed []*etree.Element // elements whose attributes or text changed
 	created []*etree.Element // roots of the new subtrees
@@ -108,9 +108,8 @@ func (d *difference) checkDelete(g *Guard, e *etree.Element) {
 	}
 }
 
-// checkCreate records that the write added an element. It denies the write if the
-// element contains a placeholder for a hidden value. Such an element can only be a copy of
-// content that the user may not read.
+// checkCreate records that the write added an element. If the element contains the placeholder for a
+// hidden value, the user must have copied it from unreadable content, so the write is denied.
 func (d *difference) checkCreate(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||

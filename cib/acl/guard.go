@@ -45,7 +45,7 @@ func (r Rules) Guard(root *etree.Element) *Guard {
 // placeholders. The caller must not modify it.
 func (g *Guard) Document() *etree.Element { return g.before }
 
-// Hides reports whether the document has anything that the user may not read.
+// Hides reports whether any part of the document is hidden from the user.
 func (g *Guard) Hides() bool { return len(g.hidden) > 0 }
 
 // Hidden returns the paths of the elements in a document that the user may not read.
@@ -103,9 +103,9 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check returns nil if the user may make all the changes of a write. Its argument is the document
-// that the write produced. Check also replaces the placeholders in that document with the original
-// values.
+// Check returns nil if the user may make all the changes of a write. The argument is the document that
+// the write produced. As a side effect, the placeholders in that document are replaced with the
+// original values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {

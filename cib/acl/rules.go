@@ -95,7 +95,7 @@ func Enabled(root *etree.Element) bool {
 	always := &etree.Element{Tag: "crm_config"}
 	for set := range document.Children(config, "cluster_property_set") {
 		if document.Child(set, "rule") == nil {
-			always.Child = append(always.Child, set) // AddChild would remove set from the document
+			always.Child = append(always.Child, set) // not AddChild, which would remove the set from the document
 			continue
 		}
 		for nv := range document.All(set, "nvpair") {

@@ -22,8 +22,8 @@ const maxHints = 100
 type Hint struct {
 	Line int // 0 if unknown
 	Text string
-	// The Chosen field is true if the setting may be deliberate. Tools need not repeat such a hint
-	// after every change.
+	// Chosen is true if the administrator may have chosen the setting on purpose. Tools need not repeat
+	// such a hint after every change.
 	Chosen bool
 }
 
@@ -35,8 +35,7 @@ func (h Hint) String() string {
 	return h.Text
 }
 
-// Check returns the hints for a valid CIB, sorted by line number. The argument lines may
-// be nil.
+// Check returns the hints for a valid CIB, sorted by line number. The map of line numbers may be nil.
 func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	if h, ok := schemaHint(root, lines); ok {
 		return []Hint{h}

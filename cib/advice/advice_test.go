@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// TestCheckReturnsHintsForLikelyMistakes prints the hints for the configuration sections
-// in each test case. If a case defines no nodes and lacks the argument "alone", it gets
-// the nodes db1.example.com and db2.example.com.
+// TestCheckReturnsHintsForLikelyMistakes prints the hints for each test case. A case that defines no
+// nodes is given db1.example.com and db2.example.com, unless it has the argument "alone".
 func TestCheckReturnsHintsForLikelyMistakes(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -19,8 +19,8 @@ type nodeIndex struct {
 	element *etree.Element // the node's transient_attributes element
 	sets    []*etree.Element
 	byName  map[string]location
-	// The repeated flag is set if several nvpairs have the same name. The map byName then holds the
-	// first nvpair with that name.
+	// The repeated flag is set if several nvpairs have the same name. In that case, byName points to the
+	// first of them.
 	repeated bool
 }
 
@@ -135,9 +135,9 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 	return all
 }
 
-// setForNewPair returns the existing attribute set that should receive a new nvpair, or nil if
-// there is none. The set must match the arguments tag and id. An empty id selects the first set
-// with that tag that has no rule.
+// setForNewPair returns the existing attribute set that should receive a new nvpair, or nil if there is
+// none. The set must have the given tag and id. If id is empty, the first set that has the tag and no
+// rule is chosen.
 func (n *nodeIndex) setForNewPair(tag, id string) *etree.Element {
 	if n == nil {
 		return nil

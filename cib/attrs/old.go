@@ -139,8 +139,9 @@ func (t *Table) value(root *etree.Element, k Key) string {
 	return ""
 }
 
-// AsOlderRelease converts a request from [Table.Writes] to the form in which older releases apply
-// it. They delete the first nvpair with a matching ID and name, whichever node it belongs to.
+// AsOlderRelease converts a deletion request from [Table.Writes] to the form that older releases use.
+// That form names no node, so it deletes the first nvpair with a matching ID and name on any node.
+// Other requests are returned unchanged.
 func AsOlderRelease(req cib.Request) cib.Request {
 	if req.Op != cib.OpDeleteAttrs {
 		return req

@@ -164,12 +164,12 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set may not
-// exist yet. Among the existing sets of the owner element, HomeSet prefers the set whose ID is
-// passed as an argument. If anySet is true, it prefers the first set instead.
+// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set may not exist
+// yet. If anySet is true and the owner element has sets, the first one is chosen. Otherwise the set
+// with the usual ID is preferred.
 //
-// HomeSet skips sets that only refer to another set. It also skips sets that have a rule,
-// because the nvpair might not take effect there.
+// Two kinds of sets are never chosen: references to another set, and sets with a rule, in which the
+// nvpair might not take effect.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {
@@ -219,8 +219,8 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
 		node := document.New("node", "id", p.NodeID, "uname", p.NodeName)
-		// A guest node may have no entry in the nodes section yet. The new entry
-		// needs a type. Otherwise it would describe a cluster node that has never been
+		// A guest node may have no entry in the nodes section yet, so this request may create one. Give the
+		// entry the type "remote". Without a type, the entry would describe a cluster node that has never been
 		// seen, and the cluster would fence that node.
 		state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID)
 		if document.Get(state, "remote_node") == "true" {

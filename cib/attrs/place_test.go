@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The nvpairs of both nodes have the same ID.
-func TestDeletionAffectsOnlyItsPlace(t *testing.T) {
+// Two nodes have an nvpair with the same ID. Deleting the nvpair of one node must leave the other
+// node's in place.
+func TestDeletionKeepsNvpairWithSameIDOnAnotherNode(t *testing.T) {
 	for _, name := range []string{"link", "it's", `'both" kinds'`} {
 		root := document.Empty("")
 		first := Place{Scope: ScopeStatus, NodeID: "1", NodeName: "node1", Set: "net", ID: "same", Name: name}
@@ -28,8 +29,9 @@ func TestDeletionAffectsOnlyItsPlace(t *testing.T) {
 	}
 }
 
-// Older releases find an nvpair by its ID and name alone. A group that includes one must do the same.
-func TestDeletionForOlderReleaseNamesNoNode(t *testing.T) {
+// Older releases find the nvpair to delete by its ID and name, regardless of the node. While any
+// replica runs such a release, all replicas must search in the same way.
+func TestNodeIsOmittedFromDeletionForOlderRelease(t *testing.T) {
 	got := AsOlderRelease(cib.Request{
 		Op: cib.OpDeleteAttrs, Section: "status",
 		Data: []byte(`<status><node_state id="1"><nvpair id="a" name="x"/></node_state><node_state id="2"><nvpair id="b" name="y"/></node_state></status>`),

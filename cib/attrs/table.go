@@ -75,9 +75,9 @@ type nameSummary struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// The Old flag makes the table apply the update as the first Quorate release does. Each update
-	// is then a separate write, and properties such as Private are set per node instead of per
-	// attribute. The flag is set while any node runs that release.
+	// Old makes the table apply the update as the first Quorate release does. It is set while any node runs
+	// that release. Each update is then a separate write, and properties such as Private may differ between
+	// the nodes that have the attribute.
 	Old bool `codec:"-"`
 }
 

@@ -18,7 +18,7 @@ import (
 // check.
 type Target struct {
 	Pairs []*etree.Element // the attribute's existing nvpairs
-	Write cib.Request      // the request that would write the attribute now
+	Write cib.Request      // the request that would write the new value to the current document
 }
 
 // Targets returns the attributes that an update affects, without applying the update.

@@ -92,8 +92,8 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// If the dampening delay cannot be stored, the update of an existing attribute
-		// still goes ahead. The delay then applies only to this update.
+		// Failing to store the dampening delay is an error only for a new attribute. An existing attribute is
+		// still updated, but the delay is not remembered for later updates.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
@@ -230,9 +230,9 @@ func (t *Table) Due() []Entry {
 	return list
 }
 
-// Writes returns the CIB requests that write table entries to the document: one request
-// for all new values and one for all deletions. Both name the node of each attribute, because
-// the IDs of sets and nvpairs are not unique in the status section.
+// Writes returns the CIB requests that write table entries to the document: one request for all new
+// values and one for all deletions. The requests identify each attribute's node, because different
+// nodes may use the same IDs for their sets and nvpairs.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	t.init()
 	w := writeBuilder{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}

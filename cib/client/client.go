@@ -48,8 +48,9 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(api.Queries),
-		// The write stream must use gRPC's connection, because the daemon does not notice the end of
-		// a direct stream while a write is waiting. Any call option has that effect.
+		// Passing a call option, no matter which, makes the write stream use the regular gRPC connection
+		// instead of a direct stream. On a direct stream, the daemon would not notice that the client has
+		// closed the stream while a write is waiting.
 		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil
 }
@@ -128,8 +129,8 @@ func refusalError(resp *cibv1.SetAttrResponse) error {
 	return nil
 }
 
-// convertCallError converts the error of a call that got no reply. A call without a
-// peer address never had a connection, so its error is marked with [cib.NotSent].
+// convertCallError converts the error of a call that got no reply. If gRPC recorded no peer address,
+// the call never reached the daemon, and the error is marked with [cib.NotSent].
 func (c *Client) convertCallError(err error, daemon *peer.Peer) error {
 	err = c.errs.FromStatus(err)
 	if daemon.Addr == nil {
@@ -209,7 +210,7 @@ func (w *watch) receive(ctx context.Context, stream grpc.ServerStreamingClient[c
 				return
 			}
 			if r.err == nil {
-				break // a change is delivered once, but an error is repeated for every later call of Next
+				break // deliver a change only once; an error is repeated for every later call of Next
 			}
 		}
 	}

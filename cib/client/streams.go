@@ -96,8 +96,8 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 	})
 }
 
-// streamWrite sends a write over the write stream. It returns errNotStreamed only if the
-// daemon cannot have executed the write, because a repeated write could take effect twice.
+// streamWrite sends a write over the write stream. The error errNotStreamed makes the caller send the
+// write again. It is therefore returned only if the daemon cannot have executed the write.
 func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	return c.writes.use(ctx, func(stream cibv1.Store_WritesClient) (*cibv1.DoResponse, error) {
 		req := &cibv1.WritesRequest{Write: write}
@@ -111,7 +111,7 @@ func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv
 		switch {
 		case err == nil:
 			return resp.GetAnswer(), nil
-		case status.Code(err) == codes.PermissionDenied: // an older daemon denies methods that it does not know
+		case status.Code(err) == codes.PermissionDenied: // an older daemon's answer to an unknown method
 			return nil, errNotStreamed
 		case ctx.Err() != nil:
 			err = status.FromContextError(ctx.Err()).Err()

@@ -81,7 +81,7 @@ func TestFailedStreamedWriteIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestStreamedWritePassesOnDeadlineAndCancellation(t *testing.T) {
+func TestStreamedWritePropagatesDeadlineAndCancellation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	hadDeadline := make(chan bool, 1)
@@ -113,7 +113,7 @@ func (s *olderService) Do(context.Context, *cibv1.DoRequest) (*cibv1.DoResponse,
 	return &cibv1.DoResponse{}, nil
 }
 
-func TestWritesReachFakeDaemonWithoutWriteStream(t *testing.T) {
+func TestClientUsesOrdinaryCallsIfFakeDaemonLacksWriteStream(t *testing.T) {
 	methods := server.Methods()
 	delete(methods, cibv1.Store_Writes_FullMethodName)
 	srv := ipc.NewServer(methods, wire.Errors(), slog.New(slog.DiscardHandler))

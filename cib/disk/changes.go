@@ -25,9 +25,9 @@ import (
 const (
 	maxPartSize = 4 << 20 // size in bytes at which a new log file is started
 	maxParts    = 16
-	// preallocSize is the number of zero bytes by which a log file is extended in advance. A
-	// sync that does not have to update the file's length needs one disk write instead of
-	// two or three.
+	// preallocSize is the number of bytes by which a log file is extended in advance, with zeros. Appending
+	// a record then rarely changes the file's length, so a sync needs one disk write instead of two or
+	// three.
 	preallocSize = 32 << 10
 )
 
@@ -178,12 +178,12 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// changesSince returns the changes that were logged after a particular cib.xml was
-// written, oldest first. The digest identifies that file.
+// changesSince returns the changes that were logged after a particular cib.xml was written, oldest
+// first. The digest identifies that file.
 //
-// The argument isCurrentFile is true if the digest came from cib.xml and not from a backup. If the
-// log then mentions a newer cib.xml, changesSince returns no changes, because someone may have
-// restored the older file on purpose.
+// The argument isCurrentFile is true if the file is the present cib.xml, and false if it is a backup.
+// If the log shows that a newer cib.xml once existed, someone may have put the present file back on
+// purpose. No changes are returned for it in that case.
 func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

@@ -49,8 +49,9 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changeLog
-	// stored is the document that is on disk, without its status section. While s.consistent
-	// is true, a new version can be logged as a difference from this document.
+	// The stored field is the document that is on disk, without its status section. If the consistent flag
+	// is set, the next version can be logged as a difference from this document. Otherwise cib.xml must be
+	// rewritten.
 	stored       *etree.Element
 	mark         Mark // the Mark of the stored document
 	consistent   bool
@@ -150,9 +151,9 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
-// Ahead returns the size in bytes of the logged changes that are not in cib.xml yet. The whole
-// document counts as such a change if cib.xml has no digest, or if the document was loaded from
-// another file.
+// Ahead returns how far cib.xml lags behind, as the size in bytes of the logged changes that the file
+// lacks. The size of the whole document is counted if cib.xml has no digest, or if the document was
+// loaded from another file.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
@@ -231,8 +232,8 @@ func (s *Store) Add(versions ...*etree.Element) error {
 	return s.AddMarked(marked...)
 }
 
-// SetMark replaces the [Mark] after [Store.Load] has recovered a document from a damaged
-// directory. The new mark is stored with the next write of cib.xml.
+// SetMark replaces the [Mark] of the loaded document. It is for use after [Store.Load] has recovered
+// the document from a damaged directory. The new mark is stored with the next write of cib.xml.
 func (s *Store) SetMark(m Mark) {
 	s.mark, s.consistent = m, false
 }
@@ -250,12 +251,12 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := v.Mark
-		if base == "" { // the first record repeats the whole Mark, in case cib.xml is lost
+		if base == "" { // only the first record has the whole Mark, as a backup of the one in cib.xml
 			logged = logged.diffFrom(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)
 		if !isReadable(records[n:]) {
-			s.consistent = false // the log does not lead to the new document
+			s.consistent = false // the record may be unreadable, so rewrite cib.xml instead of logging it
 			return s.save(newest)
 		}
 		if len(records) > n {
@@ -272,8 +273,8 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	}
 	s.pendingBytes += len(records)
 	if mark != newest.Mark {
-		// Only the Mark changed. Older releases cannot read a log record that has no
-		// change to the document, so rewrite cib.xml instead.
+		// The last version changed only the Mark. Older releases cannot read a log record that leaves the
+		// document unchanged, so store the Mark by rewriting cib.xml.
 		return s.save(newest)
 	}
 	if s.log.size >= s.log.maxSize && s.Settle() == nil { // a failure is not urgent, because the changes are in the log

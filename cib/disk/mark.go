@@ -11,10 +11,9 @@ import (
 	"github.com/beevik/etree"
 )
 
-// A Mark is text that the caller stores atomically with a document. The mark is kept in a
-// comment in cib.xml and in attributes of the log records. Older releases and Pacemaker
-// ignore both. If they change the document, or if it is edited by hand, the document is
-// loaded without a mark.
+// A Mark is text that the caller stores atomically with a document. The mark is kept in a comment in
+// cib.xml and in attributes of the log records. Older releases and Pacemaker ignore it. A document
+// loses its mark when one of those programs changes it, or when it is edited by hand.
 //
 // Base and Head must be single lines without "--". Either both are empty or neither is.
 type Mark struct {

@@ -39,7 +39,7 @@ func TestLoadRestoresReplicationMetadata(t *testing.T) {
 	}
 }
 
-func TestDiscardedDocumentsAreLimitedInNumberAndPrivate(t *testing.T) {
+func TestDiscardedDocumentsArePrunedAndKeptPrivate(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {
@@ -59,8 +59,8 @@ func TestDiscardedDocumentsAreLimitedInNumberAndPrivate(t *testing.T) {
 	}
 }
 
-// If only the mark changes, cib.xml is replaced and no backup is made. The change log must
-// therefore hold a copy of the mark, in case cib.xml is lost.
+// When only the mark changes, cib.xml is replaced without a backup, so no older file has the new mark.
+// The change log must keep a copy of the mark, in case cib.xml is lost.
 func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

@@ -93,9 +93,8 @@ func recordLimits() document.Limits {
 }
 
 // isReadable reports whether a log record is certain to be within the parser's limits. A record can
-// exceed the limits even if the old and new documents do not, because each change takes several
-// elements and a path with the IDs of all ancestors. A record that is shorter than the limit for a
-// single value is always readable.
+// exceed the limits even if the old and new documents do not. This is because each change takes several
+// elements, and has a path that contains the IDs of all ancestors.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {

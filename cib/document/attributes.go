@@ -9,8 +9,8 @@ import (
 	"github.com/beevik/etree"
 )
 
-// minAttrs is the minimum free space in a slab (a preallocated array of attributes). With
-// fewer free entries, the parser starts a new slab for the next element, because an
+// minAttrs is the number of free entries that a slab (a preallocated array of attributes) must have
+// before the parser reads an element. If fewer are free, the parser starts a new slab, because an
 // element's attributes must be contiguous in memory.
 const minAttrs = 16
 

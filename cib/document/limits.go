@@ -52,8 +52,8 @@ func Check(root *etree.Element, lim Limits) error {
 	return err
 }
 
-// A Weight holds the totals of a tree that are subject to limits: the number of elements, and the length of
-// the text that [Format] produces.
+// A Weight measures a tree in the two ways that [Limits] restricts for a whole document: the number of
+// elements, and the length of the text that [Format] produces.
 type Weight struct{ elements, size int }
 
 // Weigh returns the weight of a tree, and an error if the tree exceeds the limits.
@@ -67,9 +67,8 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After returns the weight of a tree that has changed, and an error if the tree exceeds the limits or
-// fails [CheckChanges]. The receiver is the tree's previous weight, so only the changed elements need to
-// be examined.
+// After returns the weight of a tree after a change, given its previous weight w. It examines only the
+// changed elements. It returns an error if the new tree exceeds the limits or fails [CheckChanges].
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	var before *etree.Element

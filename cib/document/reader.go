@@ -275,8 +275,8 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// maxShortInput is the maximum length of an input whose elements the parser counts in advance. The
-// count lets the parser allocate the right amount of memory.
+// maxShortInput is the length up to which an input counts as short. The parser counts the elements of a
+// short input in advance, so that it can allocate the right amount of memory.
 const maxShortInput = 8 << 10
 
 // preallocate sizes the first slabs to fit a short text, such as a request or a patchset, to

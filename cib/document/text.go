@@ -276,9 +276,9 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	return intern(r.s[from:r.i]), nil
 }
 
-// intern returns a shared string constant for each XML name that is commonly searched
-// for in long lists. Two interned names can be compared by pointer, which avoids reading
-// text that is scattered in memory.
+// intern returns a shared string constant for the XML names that searches compare most often, and
+// returns other names unchanged. Go compares two copies of one constant by pointer, which avoids
+// reading text that is scattered in memory.
 func intern(name string) string {
 	switch name {
 	case "id":

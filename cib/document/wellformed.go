@@ -27,9 +27,9 @@ func CheckChanges(old, next *etree.Element, lim Limits) error {
 	return err
 }
 
-// checkStartTag checks the name and the attributes of e. The first argument is an element of the
-// old tree, and is known to be valid. If a name or value also occurs in that element, its
-// characters are not checked again.
+// checkStartTag checks the name and the attributes of e. To save time, it does not rescan a name or
+// value that is the same in the first argument. That argument must be a valid element, and comes from
+// the old tree.
 func (lim Limits) checkStartTag(before, e *etree.Element) error {
 	if (e.Tag != before.Tag || e.Space != before.Space) && !lim.isName(e.Space, e.Tag) {
 		return fmt.Errorf("document: %.60q is not a valid element name", e.FullTag())
@@ -53,7 +53,8 @@ func (lim Limits) checkStartTag(before, e *etree.Element) error {
 	return nil
 }
 
-// declaresPrefix reports whether e can use a namespace prefix without a declaration on an ancestor.
+// declaresPrefix reports whether e itself declares a namespace prefix. The empty prefix and "xml" need
+// no declaration, so they always count as declared.
 func declaresPrefix(e *etree.Element, prefix string) bool {
 	return prefix == "" || prefix == "xml" || slices.ContainsFunc(e.Attr, func(a etree.Attr) bool {
 		return a.Space == "xmlns" && a.Key == prefix && a.Value != ""

@@ -57,8 +57,9 @@ func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
 	}
 }
 
-// Node 1 misses the creation of a permanent attribute. After a restart of the cluster, its cibd
-// starts first, in a ring that has quorum, and is asked to delete the attribute.
+// Node 1 misses the creation of a permanent attribute, and the cluster then restarts. The ring has
+// quorum, but only the cibd of node 1 runs so far. A client asks it to delete the attribute. If the
+// deletion is acknowledged, it must not be lost.
 func TestAcknowledgedDeletionOfPermanentAttributeIsNotLost(t *testing.T) {
 	t.Run("by name", func(t *testing.T) { deleteOnOutdatedNode(t, false) })
 	t.Run("by pattern", func(t *testing.T) { deleteOnOutdatedNode(t, true) })

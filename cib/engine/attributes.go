@@ -122,13 +122,16 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send even an empty request, because only a write protects the state that was found in a merge.
+	// Send the request even if it is empty. The caller will rely on the attributes being as they are now,
+	// and only a write keeps a later merge from discarding that state.
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
 	return err
 }
 
-// notAttempted converts the error of a cib_sync request into that of the update that waited for it.
+// notAttempted converts the error of the cib_sync request that precedes an attribute update. The update
+// itself was never sent, so an error that leaves the outcome open or reports a change is replaced by
+// one that says that nothing changed.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

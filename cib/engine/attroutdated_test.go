@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The cibd of node 1 starts first, in a ring that has quorum. Its copy may lack an nvpair that
-// the other nodes have, so it must not choose an ID for that nvpair.
+// The ring has quorum, but only the cibd of node 1 runs so far. Its copy of the CIB may lack an nvpair
+// that the other nodes have. It must not update that attribute yet, because it might create a second
+// nvpair with another ID.
 func TestPermanentAttributeIsNotUpdatedFromOutdatedCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()

@@ -36,7 +36,7 @@ const (
 	firstRetry  = 20 * time.Millisecond
 	maxRetry    = 250 * time.Millisecond // short, because retries are cheap and waiting slows down failover
 	logEvery    = 30 * time.Second
-	maxVersions = 256 // versions queued for the disk; further ones are merged
+	maxVersions = 256 // versions queued for the disk; when the queue is full, a new one replaces the last
 )
 
 // Config configures an [Engine].
@@ -99,7 +99,8 @@ type Engine struct {
 	slots chan struct{} // holds one token per write in flight
 	bytes atomic.Int64  // total size of the writes in flight
 	size  atomic.Int64  // size of the document when it was last stored or loaded
-	// requests counts the writes in flight. It excludes attribute updates, which the replica batches itself.
+	// The requests field counts the writes in flight. Attribute updates are not counted, because the
+	// replica batches them itself.
 	requests atomic.Int32
 	// storageError is the reason why the document cannot be stored, or "" if it can be stored.
 	storageError atomic.Pointer[string]

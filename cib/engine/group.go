@@ -119,12 +119,13 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	}
 }
 
-// A burster is a group that can pass several messages to the messaging layer at once. Otherwise the
-// first message of a batch travels alone, and costs each replica a sync of its own.
+// A burster is a process group that can be told to expect several messages, so that it passes them to
+// the messaging layer together. Without this hint, the first message of a batch would be sent alone and
+// cost each replica an extra disk sync.
 type burster interface{ ExpectBurst() }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // number of writes in flight at the previous send, and when that send was
+	writers, sent := 0, time.Duration(0) // as of the previous send: the writes in flight, and the time
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {
@@ -152,8 +153,8 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// collectBatch waits for more outgoing messages, so that they can be sent as one batch. It returns
-// when it has one message per writer, or after maxBatchDelay.
+// collectBatch waits for more outgoing messages, so that they can be sent as one batch. It returns once
+// it has as many messages as there are concurrent writers, or after maxBatchDelay.
 func (e *Engine) collectBatch(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	expired, t := after(e.clk, maxBatchDelay)
 	defer t.Stop()

@@ -75,9 +75,9 @@ func (p *changeHistory) add(ch queuedChange) string {
 	return ch.Line
 }
 
-// changesAfter looks up the last change that a client received. It returns all later changes, and
-// the state of the document that the client has. The boolean result is false if the client's change
-// is not in the history.
+// changesAfter returns the changes that follow the last one that a client received. The second result
+// describes the document that the client has. The third result is false if the client's last change is
+// not in the history.
 func (p *changeHistory) changesAfter(last cib.Change) (changes []queuedChange, state queuedChange, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queuedChange{}, false
@@ -111,12 +111,12 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom resumes a watch after the last change that a client received. It also returns the
-// sequence number of the document that the client already has.
+// watchFrom resumes a watch after the last change that a client received. It also returns the sequence
+// number of the document that the client already has.
 //
-// If the watch cannot be resumed, it starts with a snapshot and the sequence number is 0.
-// That happens if the change is too old, or if the user is unprivileged and ACLs were
-// enabled at the time of the change.
+// If the watch cannot be resumed, it starts with a snapshot and the sequence number is 0. That happens
+// if the client is too far behind. It also happens if the user is unprivileged and ACLs were enabled at
+// the time of the client's last change.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.runInLoop(ctx, func() {
 		p := e.current.Load()

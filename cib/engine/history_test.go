@@ -85,7 +85,7 @@ func TestResumedWatchSendsSnapshotToRestrictedUser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bound, err := whole.Next(ctx) // an unfiltered change that the user claims to have received
+	bound, err := whole.Next(ctx) // the restricted user will resume from this unfiltered change
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,8 +28,8 @@ func (q *queue[T]) put(item T) {
 	}
 }
 
-// putOrReplaceLast appends an item to the queue. If the queue is already at the length limit in the
-// second argument, the new item replaces the last item instead.
+// putOrReplaceLast appends an item to the queue. If the queue already has the given maximum length, the
+// new item replaces the last one instead.
 func (q *queue[T]) putOrReplaceLast(item T, most int) {
 	q.mu.Lock()
 	q.items = q.items[:min(len(q.items), most-1)]

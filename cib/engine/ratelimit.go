@@ -16,7 +16,7 @@ import (
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between a watcher's iterations after a burst
-	diskStep  = 30 * time.Millisecond // the same for syncs that no reply is waiting for
+	diskStep  = 30 * time.Millisecond // minimum interval between disk syncs that no reply is waiting for
 	// If at least batchThreshold writes are in flight, the sender waits up to maxBatchDelay
 	// for more messages so that it can batch them. After a pause of burstTimeout without
 	// messages, the next message is sent at once.
@@ -28,7 +28,7 @@ const (
 // A rateLimiter limits how often a goroutine's loop iterates. The zero value is ready to
 // use.
 type rateLimiter struct {
-	due time.Duration // when all iterations so far would end if each took one step
+	due time.Duration // when the iterations so far would end if they were spaced one step apart
 }
 
 // reserve records one loop iteration and returns how long the caller should wait before
@@ -58,8 +58,9 @@ func sleepOrWake(ctx context.Context, clk clock.Clock, d time.Duration, sooner <
 	}
 }
 
-// after returns a channel that is closed once d has passed. It avoids [clock.Clock.NewTimer], because
-// setting one of the runtime's timers and waiting for it both wake additional threads.
+// The after function returns a channel that is closed once d has passed. It is cheaper than
+// [clock.Clock.NewTimer], which wakes additional threads both when the timer is set and when a
+// goroutine waits for it.
 func after(clk clock.Clock, d time.Duration) (<-chan struct{}, clock.Timer) {
 	expired := make(chan struct{})
 	return expired, clk.AfterFunc(d, func() { close(expired) })

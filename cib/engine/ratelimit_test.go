@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/cibtest"
 )
 
-func TestRateLimiterAddsDelayOnlyAfterABurst(t *testing.T) {
+func TestRateLimiterAddsDelayOnlyAfterBurst(t *testing.T) {
 	var p rateLimiter
 	now := time.Hour
 	for range 2 { // an idle period restores the burst allowance

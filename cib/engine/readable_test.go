@@ -87,7 +87,8 @@ func newWriteChecker(t rapid.TB, dir string) *writeChecker {
 	return c
 }
 
-// write reports whether the write was accepted, and fails the test if its result cannot be read.
+// The write method applies a request and reports whether it was accepted. It fails the test if the
+// resulting document cannot be read back.
 func (c *writeChecker) write(t rapid.TB, req cib.Request, meta operation.Meta) bool {
 	_, errWhole := operation.Apply(c.root, req, meta)
 	out, err := c.series.Next(c.root, req, meta)
@@ -151,8 +152,10 @@ func TestEveryAcceptedWriteCanBeReadBack(t *testing.T) {
 	})
 }
 
-// Deleting an element joins the text around it, and logs a path with the IDs of all its ancestors.
-func TestDeletionCanBeReadBack(t *testing.T) {
+// A deletion can exceed the parser's limits in two ways. It joins the text before and after the deleted
+// element into one value. Its log record also has a path that contains the IDs of all the element's
+// ancestors.
+func TestDocumentIsReadableAfterDeletion(t *testing.T) {
 	deleted := 0
 	for _, operand := range awkwardOperands() {
 		c := newWriteChecker(t, t.TempDir())

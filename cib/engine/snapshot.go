@@ -25,8 +25,8 @@ const (
 	// snapshotHead is the format of the snapshot file's first line: the kernel's boot ID,
 	// the uptime in nanoseconds, and a checksum.
 	snapshotHead = "%s %d %08x\n"
-	// While the replica's state keeps changing, a snapshot is saved once per snapshotEvery.
-	// Otherwise a snapshot is saved once per snapshotRefresh.
+	// These are the intervals between snapshots: snapshotEvery while the replica's state keeps changing,
+	// and snapshotRefresh while it does not.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
 	// snapshotShare limits the time spent on saving large snapshots to about

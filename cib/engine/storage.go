@@ -43,7 +43,7 @@ type storage struct {
 	unsaved      []*replica.Persist // versions of the document that are not stored yet
 	mark         replica.Mark       // mark of the latest version
 	discards     []*etree.Element   // discarded documents, which must be saved before any version
-	rescued      bool               // the copy that the previous process left in RunDir is still needed
+	rescued      bool               // the document that the previous process saved in RunDir is still needed
 	wait         time.Duration      // delay before the next retry of a failed save
 	behind       bool               // cib.xml lacks some logged changes
 	since        time.Duration      // time of the first change that cib.xml lacks
@@ -324,8 +324,8 @@ func (e *Engine) recoverDiscards() []*etree.Element {
 	return roots
 }
 
-// checkRoom refuses a configuration change that could not be stored. The status section is kept only in
-// memory, so status changes are accepted even if the disk is full.
+// checkRoom refuses a configuration change if the disk could not store it. Status changes and HeldOnly
+// requests do not wait for the disk, so they are accepted even if it is full.
 func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta) error {
 	if e.disk.store == nil || req.Section == "status" || req.HeldOnly {
 		return nil

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The replication record names the granted tickets, and is stored in an XML comment, which cannot
-// contain two hyphens in a row. Such a name must not cost a document its rank in a merge.
+// The replication record contains the names of the granted tickets. It is stored in an XML comment,
+// where "--" is not allowed. A ticket name with "--" must not make the record unreadable, or the
+// document would rank lower in a merge.
 func TestTicketNameDoesNotAffectStoredTerm(t *testing.T) {
 	for _, ticket := range []string{"site-a", "site--a", "site---a"} {
 		t.Run(ticket, func(t *testing.T) {

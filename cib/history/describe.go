@@ -63,8 +63,8 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// oldValues holds the attributes and elements as they were before a change. They are taken from the
-// patchset that reverts the change, so unaffected values are missing.
+// oldValues holds the attributes and elements as they were before a change. It has only those that the
+// change affected, because it is built from the patchset that reverts the change.
 type oldValues struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element

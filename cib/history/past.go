@@ -85,11 +85,10 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// revertUntil reverts changes, newest first. It stops after reverting a change that satisfies the
-// predicate. It returns the documents from after and before that change.
+// revertUntil reverts changes, newest first, up to and including the first one that satisfies the
+// predicate. It returns the document with that change and the document without it.
 //
-// If alreadyThere is true, the current document is the wanted one. Nothing is then reverted,
-// and both results are the current configuration.
+// If alreadyThere is true, nothing is reverted, and both results are the current configuration.
 func revertUntil(
 	now *etree.Element,
 	changes Changes,

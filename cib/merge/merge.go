@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Change is the difference between two configurations. For unchanged elements it keeps only their names.
+// A Change is the difference between two configurations. Unchanged elements are represented only by
+// their names.
 type Change struct{ before, after *etree.Element }
 
 // A Conflict identifies something that the change and the target document modified in different ways.
@@ -73,8 +74,8 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	return next, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
 }
 
-// prune finds the children that are the same before and after the change, and reduces them
-// to stubs that have only a name.
+// prune shrinks a change by replacing each unchanged descendant with a stub that has only a name. It
+// modifies both arguments.
 func prune(before, after *etree.Element) {
 	is := childrenOf(after)
 	for k, a := range childrenOf(before).at {
@@ -170,9 +171,9 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// mergeAddition inserts an element that the change created, and returns the element that ends up in
-// the tree. If the target document already has an element with the same key, the third argument is
-// that element. Otherwise the third argument is nil.
+// mergeAddition inserts an element that the change created, and returns the element that ends up in the
+// tree. The third argument is the target document's existing element with the same key, or nil if there
+// is none.
 func (m *merger) mergeAddition(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:

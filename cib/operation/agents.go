@@ -17,10 +17,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// CheckAgents refuses a write that introduces an invalid agent type or provider name.
-// Invalid names that are already in the document remain allowed. Only the node that
-// receives the write from the client runs this check. The replicas cannot run it, because
-// the schemas and older releases accept any text in these names.
+// CheckAgents refuses a write that introduces an invalid agent type or provider name. Invalid names
+// that are already in the document remain allowed.
+//
+// The check runs only on the node that receives the write from the client. It cannot run when the
+// replicas apply the write: older releases accept any name, as the schemas do, so the replicas could
+// disagree.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil

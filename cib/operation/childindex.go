@@ -19,9 +19,8 @@ type childIndex struct {
 	byTag map[string]*etree.Element    // for each tag to look up without an id, the first matching child
 }
 
-// indexChildren builds an index for looking up the children of a parent element. The second
-// argument is the element to be merged into the parent. Only the tags and ids of that element's
-// children are indexed.
+// indexChildren indexes the children of parent, in preparation for merging another element into it. The
+// index covers only the tags and ids that occur among the children of that other element.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

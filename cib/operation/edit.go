@@ -100,9 +100,9 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// search finds the element that a request refers to, and returns the trail to it. That is the first
-// element that has the same tag as the request's data and satisfies the predicate. If the schema
-// guarantees that the id is unique, the section's direct children are tried first.
+// The search method returns the trail to the element that a request refers to. It looks for the first
+// element that has the tag of the request's data and satisfies the predicate. As a shortcut, it tries
+// the section's direct children first if the schema guarantees that the id is unique.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.validator.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {

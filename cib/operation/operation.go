@@ -28,12 +28,12 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// The Decided flag makes all replicas apply the write without checking the ACLs, because the
-	// sending node has already checked them. The flag is used while some nodes run an older release
-	// that does not check ACLs when it applies a write.
+	// Decided means that the sending node has already checked the ACLs, so the replicas apply the write
+	// without checking them. It is set while any node runs an older release that does not check ACLs when
+	// it applies a write.
 	Decided bool
-	// OlderRelease is set while a replica runs a release that lacks patch.CheckEpochs. All
-	// replicas then skip that check, because they must decide alike.
+	// OlderRelease is set while any replica runs a release that lacks patch.CheckEpochs. The other replicas
+	// then skip that check too, so that all of them accept the same writes.
 	OlderRelease bool `codec:"-"`
 }
 
@@ -63,8 +63,8 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// series is the [Series] that the write belongs to, or nil. The fields below
-	// are used to update the Series after the write.
+	// The series field is the [Series] that the write belongs to, or nil. The next two fields are used to
+	// update that Series after the write.
 	series *Series
 	weight document.Weight
 	commit func()
@@ -252,9 +252,9 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// isRootUnchanged reports whether the write left the root element's attributes and its number of
-// children unchanged. Version numbers are ignored. If the configuration is unchanged too, the write
-// affected only the status section and needs no validation.
+// isRootUnchanged reports whether the root element has the same attributes and the same number of
+// children as before the write. It ignores the version numbers. If neither the root nor the
+// configuration changed, the write affected only the status section and needs no validation.
 func (w *writer) isRootUnchanged() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false
@@ -308,7 +308,7 @@ func (w *writer) incrementVersions(config bool) {
 	case config:
 		e, n = e+1, 0
 	case !w.meta.File && (a != oa || e != oe):
-		n = 0 // as older releases do; for a file, Pacemaker increments num_updates instead
+		n = 0 // older releases reset it too; for a file, Pacemaker increments it instead
 	default:
 		n++
 	}

@@ -70,8 +70,8 @@ type Option struct {
 	Since string
 	// UsedBy lists the packages that act on the option.
 	UsedBy []string
-	// The Idle field explains why the option has no effect. If the option is set, a warning shows
-	// this text. The field is "" for an option that works.
+	// Idle is the reason why the option has no effect, or "" if the option works. A warning gives this
+	// reason if the option is set.
 	Idle string
 
 	Advanced  bool   // intended for advanced users only

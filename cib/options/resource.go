@@ -292,8 +292,8 @@ var operationAttributes = []Option{
 	},
 }
 
-// sections lists the configuration sections that belong to optional features. Such a
-// section has an effect only if Quorate implements its feature.
+// The sections variable lists the configuration sections of optional features. Such a section has an
+// effect only if Quorate implements the feature.
 var sections = []Option{
 	{
 		Name:   "alerts",

@@ -98,8 +98,8 @@ func checkVersion(root, diff *etree.Element) error {
 	return nil
 }
 
-// CheckEpochs returns [ErrOld] if [IgnoreStatusVersion] has tied a patchset to another configuration
-// than that of root.
+// CheckEpochs compares the epochs that [IgnoreStatusVersion] stored in a patchset with those of root,
+// and returns [ErrOld] if they differ. A patchset without such epochs always passes.
 func CheckEpochs(root, diff *etree.Element) error {
 	wantAdmin, wantEpoch, _, ok := version(diff, "epochs")
 	if admin, epoch, _ := document.Versions(root); ok && (admin != wantAdmin || epoch != wantEpoch) {

@@ -34,7 +34,7 @@ func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
 	if len(m.changes) == 0 {
 		return nil
 	}
-	if document.ID(a) == document.ID(b) { // if the root's id changes, every path depends on the order of the changes
+	if document.ID(a) == document.ID(b) { // a new root id changes every later path, so the order must stay
 		m.moveDeletesFirst()
 	}
 	diff := m.pool.add(nil, "diff", "format", "2")
@@ -55,9 +55,9 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
-// IgnoreStatusVersion replaces the versions of a patchset with the epochs of the given document. The
-// patchset then applies while that document's configuration is current, however the status changes.
-// [Apply] does not check those epochs, and neither do older releases; see [CheckEpochs].
+// IgnoreStatusVersion makes a patchset valid for as long as the configuration of root is current,
+// regardless of status changes. It does so by replacing the patchset's versions with the admin_epoch
+// and epoch of root. Only [CheckEpochs] checks these numbers; [Apply] and older releases ignore them.
 func IgnoreStatusVersion(diff, root *etree.Element) {
 	WithoutVersions(diff)
 	admin, epoch, _ := document.Versions(root)
@@ -182,13 +182,13 @@ func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 			now = m.move(now, m.indexAfterPredecessor(now, same, partner, i), match)
 		}
 		if e, ok := match.(*etree.Element); ok {
-			m.diffChild(now, e, t.(*etree.Element)) //nolint:forcetypeassert // an element only matches an element
+			m.diffChild(now, e, t.(*etree.Element)) //nolint:forcetypeassert // the partner of an element is an element
 		}
 	}
 }
 
-// indexAfterPredecessor returns where to place child i of the new element in the list of children
-// that is being edited. The result is the position just after child i-1.
+// indexAfterPredecessor returns the index at which child i of the new element belongs in the list that
+// is being edited. This is the index just after child i-1.
 func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -275,9 +275,9 @@ func childrenAlign(was, is []etree.Token) bool {
 	return true
 }
 
-// matchChildren matches each child of the target element with one of the current children, and
-// deletes the current children that have no match. It skips the common prefix and suffix
-// of the two lists.
+// matchChildren pairs each wanted child with one of the current children, and returns the partners. It
+// records the deletion of each current child that is left without a partner. The common prefix and
+// suffix of the two lists are skipped.
 func (m *diffBuilder) matchChildren(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
 	free := map[childKey][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])
@@ -402,8 +402,8 @@ func (m *diffBuilder) create(at int, t etree.Token) {
 	}
 }
 
-// move moves a child so that it follows the child at index at-1, and records the move. The
-// recorded position does not count the moved child itself.
+// The move method places a child directly after the one at index at-1, and records the move. The
+// recorded position is an index into the list without the moved child.
 func (m *diffBuilder) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {

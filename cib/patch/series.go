@@ -46,8 +46,8 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// hasUniqueIDs reports whether an element's children have unique ids both before and after a
-// change. The caller sets inPlace if the change left all ids as they were.
+// hasUniqueIDs reports whether the ids of an element's children are unique in both of its versions, a
+// and b. If inPlace is true, the caller knows that b has the same ids as a, so only a is checked.
 func (s *Series) hasUniqueIDs(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && hasRepeatedID(a.Child, a.Child) {

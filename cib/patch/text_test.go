@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestFormattedPatchsetHasALineForEachChange(t *testing.T) {
+func TestFormattedPatchsetHasOneLinePerChange(t *testing.T) {
 	diff, err := document.Parse([]byte(`<diff format="2" digest="abc"><version><source admin_epoch="0" epoch="1" num_updates="2"/><target admin_epoch="0" epoch="2" num_updates="0"/></version>
 <change operation="delete" path="/cib/tags"/><change operation="delete" path="/cib/comment" position="3"/>
 <change operation="modify" path="/cib"><change-list><change-attr name="epoch" operation="set" value="2"/><change-attr name="a" operation="unset"/><change-attr name="b" operation="set" value="x&#10;y"/></change-list></change>

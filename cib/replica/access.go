@@ -13,10 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// versionACLChecks is the first protocol version in which every replica checks a write against
-// the ACLs when it applies the write, so that all replicas decide alike. In a group that
-// uses an older version, only the sending replica checks the write, against its current
-// document. The other members apply whatever they receive.
+// versionACLChecks is the first protocol version in which every replica checks the ACLs when it applies
+// a write. In older versions, only the sending replica checks them, against the document that it has at
+// the time of sending. The other members apply whatever they receive.
 const versionACLChecks = 3
 
 // checkAccess returns an error if the ACLs deny a new request. It does not check a retry
@@ -58,8 +57,8 @@ func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if err != nil || c.negotiated.version >= versionACLChecks {
 		return nil
 	}
-	// Replicas of older releases apply the write without first replacing the values that
-	// the user may not read. Deny the write if they would get a different result.
+	// This release applies a write to a copy in which unreadable values are masked. Older releases apply it
+	// to the real document. Deny the write if the two results would differ.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}

@@ -23,15 +23,15 @@ const (
 	checkEvery = 128       // number of writes between digest comparisons
 	maxPatch   = 64 << 10
 
-	// TickEvery is the interval between [Tick] events, which drive the timeouts of a
-	// synchronization. After skipAfter ticks, the synchronization continues without the
-	// members that have not described their documents. It restarts if the transfer of the
-	// chosen document stalls for restartSyncAfter ticks.
+	// TickEvery is the interval between [Tick] events. Two timeouts of a synchronization are counted in
+	// ticks. After skipAfter ticks, the group stops waiting for members that have not described their
+	// documents. If the transfer of the chosen document stalls for restartSyncAfter ticks, the
+	// synchronization restarts.
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
-	// ticketWaitTicks is how long a restarted replica whose snapshot has a granted ticket waits for
-	// the rest of its former group. It is below the time after which a controller gives up on its CIB.
+	// ticketWaitTicks is how long a restarted replica waits for the other members of its former group if
+	// its snapshot contains a granted ticket. The wait must end before the controller gives up on the CIB.
 	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.

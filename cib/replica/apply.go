@@ -17,10 +17,10 @@ func (c *Core) deliver(ev *Deliver) {
 	from, body := ev.From, ev.Body
 	if ev.Transitional {
 		c.leaveTerm()
-		c.noteAttrNames(c.had.separations + 1) // the members that have left will not see this message
+		c.noteAttrNames(c.had.separations + 1) // the departed members still have the attributes as they are now
 	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
-		return // this replica is in no group or is excluded, or the sender is excluded
+		return // ignore messages while outside a group or excluded, and messages from excluded members
 	}
 	m, err := decodeMessage(body)
 	if err != nil {
@@ -35,8 +35,8 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		// Ignore a transitional message. Earlier messages may have been lost, so the members no
-		// longer agree on the positions of writes, and the group is about to end.
+		// Ignore these messages if they are transitional. They refer to writes by position, and the members may
+		// disagree on positions because earlier messages may have been lost. The group is about to end anyway.
 		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}
@@ -126,9 +126,9 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// applyOnce executes a message. If the message is a retry with a known request ID, applyOnce
-// returns the result of the first attempt instead. The argument o is nil unless this replica sent
-// the message. applyOnce stores the error of each attribute update in o.
+// applyOnce executes a message, unless it is a retry with a known request ID. For a retry, it returns
+// the result of the first attempt. If this replica sent the message, o is the pending write, and
+// receives the error of each attribute update in a batch. Otherwise o is nil.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, effect, error) {
 	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyBatch(from, m.updates())

@@ -127,7 +127,7 @@ func (c *Core) sendBatch() {
 			size += len(c.queuedUpdates[n].up.Name) + len(c.queuedUpdates[n].up.Value)
 			n++
 			if c.queuedUpdates[n-1].up.Everywhere {
-				break // this update waits for all nodes, so keep later updates out of its batch
+				break // end the batch, so that later updates do not also have to wait for all nodes
 			}
 		}
 		list := c.queuedUpdates[:n:n]
@@ -202,7 +202,8 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 	if err := c.checkAttrAccess(up); err != nil {
 		return err
 	}
-	// Older releases ignore the condition, and all members must decide alike.
+	// Check IfDC only if every member supports it. Older releases ignore the field, and all members must
+	// accept the same updates.
 	if up.IfDC != "" && c.hasTerms() && document.Get(c.root, "dc-uuid") != up.IfDC {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}

@@ -158,7 +158,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 // When the first release updates an attribute, it changes nothing else in the document. In
 // particular, it does not add validate-with. This release must do the same in a cluster
 // that includes the first release.
-func TestOldProtocolUpdatesAttributesWithoutSideEffects(t *testing.T) {
+func TestAttributeUpdateHasNoSideEffectsUnderOldProtocol(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newTestGroup(t)

@@ -98,7 +98,8 @@ func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	}
 	switch {
 	case !c.hasTerms() && (err != nil || m.Req.XPath != ""):
-		// Older releases send no checksums, and may apply failed writes and XPath writes differently.
+		// Older releases may handle a failed write or an XPath write differently, and send no checksums that
+		// would reveal it. Compare the documents now.
 		c.resync()
 	case m.Req.Section != "status" && (from == c.self || !c.hasTerms()):
 		c.compareIn = compareAfter

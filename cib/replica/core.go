@@ -45,7 +45,7 @@ type Core struct {
 
 	ops           map[uint64]*pendingWrite // this replica's unanswered writes, by sequence number
 	waits         []*pendingWrite          // unanswered writes that are already applied, in order
-	byID          map[uint64]uint64        // caller's ID to sequence number; 0 for an update not sent yet
+	byID          map[uint64]uint64        // maps the caller's ID to the sequence number, or 0 if unsent
 	queuedUpdates []*pendingUpdate         // attribute updates that have not been sent yet
 	batchInFlight uint64                   // sequence number of the batch in flight, or 0
 	seq           uint64
@@ -61,8 +61,8 @@ type membership struct {
 	mode    Mode
 	members []messaging.MemberID // does not include excluded members
 	tag     string               // identifies the current group and synchronization
-	lineage string               // tag of the latest group in which this replica was ready
-	group   string               // short, unique name of the latest group in which this replica was ready
+	lineage string               // tag of the latest group in which this replica reached ModeReady
+	group   string               // short, unique name of the group that lineage identifies
 	// The continuing field lists the members that have stayed in the process group ever since this
 	// replica was last in [ModeReady].
 	continuing []messaging.MemberID
@@ -72,21 +72,23 @@ type membership struct {
 	// The minority flag is set if the group split and this replica is in the smaller part. The next
 	// synchronization clears the flag.
 	minority bool
-	// presentVoters lists the nodes in the group that are voters. A voter is a node whose disk has
-	// stored the document in an earlier election [term] with a majority (see record.Voter).
+	// presentVoters lists the group's nodes that are voters. A node becomes a voter by storing the document
+	// during a [term] that a majority established (see record.Voter).
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
-	hadQuorum     bool                               // this member's writes had quorum the last time that their standing was known
-	fresh         freshness
-	lostQuorum    bool // see [statement.LostQuorum]
+	// The hadQuorum flag is set if this member's writes have quorum. While that is unknown, the flag keeps
+	// its last value.
+	hadQuorum  bool
+	fresh      freshness
+	lostQuorum bool // see [statement.LostQuorum]
 }
 
 // ringState is what a replica knows about the ring.
 type ringState struct {
 	watchesRing bool // this replica receives Quorum events
 	seed        string
-	ringID      messaging.RingID // the latest ring that any event has named
+	ringID      messaging.RingID // the most recent ring ID from any kind of event
 	ring        *ringReport      // the latest quorum view
 }
 
@@ -96,7 +98,7 @@ type position struct {
 	applied    uint64 // number of writes applied
 	acked      map[messaging.MemberID]echo
 	own        echoState
-	echoAll    bool // a member that normally acknowledges our writes cannot, so all members must
+	echoAll    bool // ask all members for echoes, because one of the usual members hangs or cannot store
 	confirming bool // this member has sent a kindConfirm message that is still in flight
 	checks     []digestSample
 	outcomes   resultChecksums
@@ -113,10 +115,10 @@ type storage struct {
 	diskFailed bool   // the latest Stored reported an error
 	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
 	overdue    uint64 // index of the latest Persist that timed out
-	promiseAt  uint64 // index of the Persist for the proposed term; 0 after the promise is sent
+	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once the group has been told
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
-	savedSection  []byte       // the status section of that snapshot, even if it is too outdated to resume from
+	savedSection  []byte       // that snapshot's status section; kept even if the snapshot is too old to resume from
 	savedFrom     string       // the identity of that section
 	former        formerGrants
 	changes       uint64
@@ -136,16 +138,16 @@ type pendingWrite struct {
 	persist uint64           // index of the Persist that must succeed before the reply
 	enough  bool             // enough members have confirmed the write
 	effect  effect
-	// The unconfirmed flag is set if the write was applied before the current group agreed on an
-	// election [term]. Such a write is not acknowledged until it has been stored again with a
-	// [stamp] from the new term.
+	// The unconfirmed flag is set if the write was applied before the current [term] began. Before such a
+	// write is acknowledged, it must get a [stamp] from the current term and be stored again.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
 	err         error
 }
 
-// durable reports whether enough members must store the write, not just apply it.
+// The durable method reports whether the write must be on the members' disks before it is acknowledged.
+// Other writes only need to be applied.
 func (o *pendingWrite) durable() bool { return o.effect > affectsStatus }
 
 // New creates a replica for a document without replication metadata. Such a replica
@@ -265,8 +267,8 @@ func (c *Core) giveUp(id uint64) {
 	c.act(&Answer{ID: id, Err: Unsent("", c.mode == ModeAlone)})
 }
 
-// Unsent returns the error for a write that timed out before it was sent. The boolean argument is
-// true if the replica is not in a group.
+// Unsent returns the error for a write that timed out before it was sent. Pass true for the second
+// argument if the replica is not in a group.
 func Unsent(op cib.Op, alone bool) error {
 	msg := "Timer expired while earlier requests were being processed: the change was not made"
 	if alone {
@@ -384,11 +386,14 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.enterRing(ch.Ring)
 	}
 	if c.resume != nil && c.resume.Ring != ch.Ring {
-		// The ring has changed since the snapshot, or this node's stack was restarted.
+		// Do not resume from the snapshot. Since it was taken, the ring has changed or this node's cluster
+		// stack was restarted.
 		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
-		c.negotiated.refused = nil // an excluded member may have been upgraded, or only excluded members remain
+		// Readmit the excluded members. A joining node may have been upgraded, and a group cannot consist only
+		// of excluded members.
+		c.negotiated.refused = nil
 	}
 	c.members = c.withoutExcluded(ch.Members)
 	if c.mode == ModeReady {
@@ -427,8 +432,8 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 // newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// The tag alone does not identify the group, because it contains the ring number. That
-	// number can repeat if the messaging layer loses its stored state.
+	// Hash more than the tag to get a unique name. The tag depends on the ring number, which can repeat if
+	// the messaging layer loses its stored state.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++

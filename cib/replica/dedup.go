@@ -116,9 +116,8 @@ func (as *resultCache) part() *resultCacheWire {
 	return p
 }
 
-// dropConfigWrites forgets the results of successful configuration writes, so that a retry
-// of such a write is executed again. This is needed when a merge takes the configuration
-// from a member that may not have those writes.
+// dropConfigWrites forgets the results of successful configuration writes, so that a retry executes
+// such a write again. It is called when a merge adopts a configuration that may lack those writes.
 func (p *resultCacheWire) dropConfigWrites() {
 	if p != nil {
 		p.List = slices.DeleteFunc(p.List, func(a cachedResult) bool { return a.Err == nil && !a.Light })

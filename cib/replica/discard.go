@@ -31,7 +31,7 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
 	case own.Last.Count > 0:
-		return true // this document has changes, and nothing shows that the chosen one has them
+		return true // this document has changes that the chosen one is not known to include
 	}
 	// An older release wrote one of the two documents, so they have no recorded history
 	// that could be compared.
@@ -85,10 +85,10 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails the unacknowledged durable writes after this replica has adopted
-// another member's configuration or grants. Nothing proves that the adopted document contains
-// those writes: just before a group splits, each side may apply a different write at the
-// same position in the message order.
+// failWaiting fails the writes that are waiting to be stored on enough disks. It is called after this
+// replica has adopted another member's configuration or ticket grants, which may lack those writes.
+// Comparing positions in the message order would prove nothing: just before a split, each side may
+// apply a different write at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

@@ -153,11 +153,11 @@ func (c *Core) onEcho(from messaging.MemberID, m message) {
 		return
 	}
 	if m.Pos > c.applied {
-		return // this acknowledges an unknown write, so it is from an earlier group with the same tag
+		return // no such write exists here, so the echo is from an earlier group that had the same tag
 	}
 	if !c.echoMatches(m) {
 		c.onDivergence(from, m.Pos)
-		return // the sender does not hold the same writes, so its echo is ignored
+		return // the sender's document has diverged, so its echo is ignored
 	}
 	c.acked[from] = echo{applied: m.Pos, durable: m.Durable, failed: m.Failed}
 	if m.Failed && !c.echoAll && len(c.waits) > 0 {
@@ -250,9 +250,8 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// requireNewStamps marks the waiting configuration writes as needing a new stamp (a term and an
-// index). This is necessary when the group's membership or quorum has changed since the
-// writes were applied.
+// requireNewStamps marks the writes that are waiting for disks as unconfirmed, so that they get a new
+// [stamp] before they are acknowledged. It is called when the group's membership or quorum changes.
 func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable() && c.hasTerms()
@@ -260,9 +259,9 @@ func (c *Core) requireNewStamps() {
 	}
 }
 
-// requestConfirmation asks the members to give the waiting writes a [stamp] and to store them. This
-// is needed for writes that were applied with quorum but outside a [term], or before the group knew
-// whether it had quorum.
+// requestConfirmation asks the members to give this replica's unconfirmed writes a [stamp] and to store
+// them. A write is unconfirmed if it was applied with quorum but outside a [term], or before the group
+// knew whether it had quorum.
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -280,23 +279,25 @@ func (c *Core) requestConfirmation() {
 	}
 }
 
-// onConfirm handles a message from [Core.requestConfirmation]. The message asks the members to give
-// a [stamp] to the writes from before the current election [term], and to store them. The message
-// takes a position in the message order like a write, and every member acknowledges it.
+// onConfirm handles the message that [Core.requestConfirmation] sends. It gives a [stamp] to the writes
+// that were applied before the current [term] began, and stores them. Like a write, the message has a
+// position in the message order. Every member acknowledges it.
 func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
 	s := c.standingOf(from)
 	if !c.isDecided(s) || s == standingWeak && !m.UpToDate {
-		c.requestConfirmation() // the sender asks again as soon as it may acknowledge writes
+		c.requestConfirmation() // too early to confirm; if this member is the sender, it tries again
 		return
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
 	switch {
 	case m.Stamp:
-		c.stampWrite(from) // this counts the change again: the other side of a split may have counted another
+		// Count the change a second time. After a split, the other side may have reached the same count with a
+		// different change.
+		c.stampWrite(from)
 	case m.Repeat:
 		c.stampUnchanged(from)
 	}
@@ -317,9 +318,10 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.answerCompletedWrites()
 }
 
-// onMembersLeft re-evaluates the unacknowledged writes after members have left the group. The
-// remaining members have applied the same writes (virtual synchrony), but may not have stored them
-// yet. A member that has left and joined again in one change may not have applied them.
+// onMembersLeft decides what happens to the unacknowledged writes after members have left the group.
+// The members that stayed have all applied those writes (virtual synchrony), but may not have stored
+// them yet. A member that left and rejoined in one membership change may have missed them, so it counts
+// as having left.
 func (c *Core) onMembersLeft(before []messaging.MemberID, left []messaging.MemberChange) {
 	continuing := 0
 	for _, m := range before {

@@ -11,8 +11,9 @@ import (
 )
 
 // Nodes 1 to 3 keep their majority and a ticket throughout, and nobody revokes the ticket. Node 4 is
-// cut off first and node 5 after it. Node 5 then reboots, so the minority continues with the status
-// section of node 4, which has missed a term. That must not end the majority's grant.
+// cut off first. Node 5 later reboots into the partition of node 4. The two adopt the status section of
+// node 4, which is outdated, so they drop the grant. This must not revoke the ticket in the majority
+// when the partitions merge.
 func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)
@@ -40,9 +41,10 @@ func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 	})
 }
 
-// A minority has dropped a grant because its status section is outdated. A client's revocation in
-// that minority must still end the grant that the majority holds.
-func TestRevocationOfDoubtedGrantReachesMajority(t *testing.T) {
+// A minority partition has dropped a ticket grant because its status section is outdated, while the
+// majority still holds the ticket. If a client now revokes the ticket in the minority, the merge must
+// revoke it in the majority too.
+func TestRevokingTicketThatMinorityDroppedEndsGrantInMajority(t *testing.T) {
 	for name, tc := range map[string]struct {
 		write   func(w *simCluster, n *node)
 		granted bool
@@ -91,10 +93,11 @@ func TestRevocationOfDoubtedGrantReachesMajority(t *testing.T) {
 	}
 }
 
-// Node 2 of a two_node cluster stores the revocation of a ticket that was never granted, and loses
-// power before node 1 receives the message. Node 1 is granted the ticket afterward. The records do
-// not show which came first, so the return of node 2 ends the grant, and the log says why.
-func TestUnorderedRevocationEndsGrantAndIsReported(t *testing.T) {
+// In a two_node cluster, node 2 stores the revocation of a ticket that was never granted. It loses
+// power before node 1 receives that write. The ticket is then granted on node 1. When node 2 returns,
+// the merge cannot tell whether the grant or the revocation came first. It therefore revokes the ticket
+// and logs the reason.
+func TestMergeRevokesTicketAndLogsWhyIfOrderOfGrantIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet = true

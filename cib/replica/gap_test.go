@@ -51,10 +51,11 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	}
 }
 
-// Three of five nodes run, so a write needs all three disks. Node 3 fails before it has
-// stored the write. Its last message is lost, so the ring delivers node 2's echo after a gap.
-// Nodes 3, 4 and 5 then form a majority.
-func TestTransitionalEchoDoesNotAcknowledgeOnTooFewDisks(t *testing.T) {
+// Only three of five nodes run, so a write must be on all three disks. Node 3 fails before it has
+// stored the write, and its last message is lost. Node 2's echo is therefore delivered as a
+// transitional message. The write must not be acknowledged with only two disks, because nodes 3, 4 and
+// 5 then form a majority that lacks it.
+func TestWriteOnTooFewDisksIsNotAcknowledgedAfterMessageLoss(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)
 		w.quiet = true

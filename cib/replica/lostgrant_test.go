@@ -25,7 +25,8 @@ func (w *simCluster) killKeepingSnapshot(n *node) (restart func()) {
 	}
 }
 
-// waitForOthers lets a restarted replica wait until it gives up on the rest of its former group.
+// waitForOthers sends ticks to a restarted replica until it stops waiting for the other members of its
+// former group.
 func (w *simCluster) waitForOthers(n *node) {
 	for range ticketWaitTicks {
 		w.handle(n, &Tick{})
@@ -54,10 +55,10 @@ func newPairWithTicket(t *testing.T) *simCluster {
 	return w
 }
 
-// Node 2 of a two_node cluster loses power, and the cibd of node 1 restarts before the ring has
-// noticed. Node 1 cannot tell this from a split in which node 2 revoked the ticket, so it drops the
-// ticket and says why.
-func TestRestartDuringLossOfPeerReportsDroppedTicket(t *testing.T) {
+// In a two_node cluster, node 2 loses power, and the cibd of node 1 restarts before the ring notices.
+// For all that node 1 knows, the cluster has split and node 2 has revoked the ticket. Node 1 therefore
+// drops the ticket and logs the reason.
+func TestDroppedTicketIsLoggedIfPeerFailsDuringRestart(t *testing.T) {
 	withControl(t, "the ring changes during the restart", func(t *testing.T, during bool) {
 		w := newPairWithTicket(t)
 		survivor, lost := w.nodes[0], w.nodes[1]
@@ -75,10 +76,10 @@ func TestRestartDuringLossOfPeerReportsDroppedTicket(t *testing.T) {
 	})
 }
 
-// Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot and returns
-// over ten seconds after node 1. By then node 1 has shown the ticket as not granted, and an
-// administrator may have granted it to another site, so the snapshot must not bring it back.
-func TestStaggeredRestartOfAllReplicasReportsDroppedTicket(t *testing.T) {
+// Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot, but restarts
+// more than ten seconds after node 1. In the meantime, node 1 reports the ticket as not granted, so an
+// administrator may grant it to another site. The snapshot of node 2 must not restore the grant.
+func TestDroppedTicketIsLoggedIfReplicasRestartFarApart(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
 		first, second := w.nodes[0], w.nodes[1]
@@ -109,7 +110,7 @@ func TestTicketSurvivesSlowRestartOfAllReplicas(t *testing.T) {
 	wantDropped(t, second, false, otherStatus)
 }
 
-func TestRestartedReplicaDoesNotHoldUpRunningOnes(t *testing.T) {
+func TestRestartedReplicaDoesNotDelayRunningReplicas(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	w.setTicket(w.nodes[0], true)
@@ -122,7 +123,7 @@ func TestRestartedReplicaDoesNotHoldUpRunningOnes(t *testing.T) {
 	}
 }
 
-func TestRebootOfAllNodesReportsDroppedTicket(t *testing.T) {
+func TestDroppedTicketIsLoggedAfterAllNodesReboot(t *testing.T) {
 	withControl(t, "both nodes reboot", func(t *testing.T, both bool) {
 		w := newPairWithTicket(t)
 		if both {
@@ -134,7 +135,7 @@ func TestRebootOfAllNodesReportsDroppedTicket(t *testing.T) {
 	})
 }
 
-func TestOldSnapshotReportsDroppedTicket(t *testing.T) {
+func TestDroppedTicketIsLoggedIfSnapshotIsTooOld(t *testing.T) {
 	w := newPairWithTicket(t)
 	n := w.nodes[0]
 	snapshot := n.core.Snapshot().Encode()
@@ -147,7 +148,7 @@ func TestOldSnapshotReportsDroppedTicket(t *testing.T) {
 }
 
 // Each side of a two_node split is granted a different ticket. Only one status section survives.
-func TestMergeReportsTicketOfDiscardedStatus(t *testing.T) {
+func TestDroppedTicketIsLoggedIfMergeDiscardsItsStatusSection(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	w.quiet = true
 	w.tieBreaker = func(int) bool { return true }

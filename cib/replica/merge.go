@@ -34,13 +34,14 @@ func (c *Core) installMerged(ch choice) {
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	own := c.grants
-	// An older release sends no names for its grants. The tag keeps their new names from matching
-	// those of grants that were revoked earlier.
+	// An older release sends its ticket grants without the unique names that this release gives them.
+	// Derive the missing names from the group's tag, so that they differ from the names of grants that were
+	// revoked earlier.
 	c.grants, c.doubts = status.Grants.updatedFrom(root, c.tag), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 	if c.grants.exceed(own) {
-		c.failWaiting() // a waiting write may be a revocation that did not know of the grant
+		c.failWaiting() // the merge added a grant, and a waiting write may have been meant to revoke it
 	}
 
 	old := c.root
@@ -58,11 +59,12 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. All
-// members received the same data, so they all get the error. They must not continue with their own
-// documents, because an outdated document would enter the next election [term]. The synchronization
-// therefore stalls until [Core.checkSyncProgress] restarts it. The exception is a group that
-// includes an older release. Older releases do continue, so the other members must continue too.
+// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. This
+// happens on all members, because they all received the same data. The synchronization is left to stall
+// until [Core.checkSyncProgress] restarts it. If the members continued with their own documents, an
+// outdated one would become part of the next [term].
+//
+// Older releases do continue, however. If the group includes one, the other members must continue too.
 func (c *Core) onUnusableDocument(ch choice, err error) {
 	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
@@ -98,11 +100,11 @@ func (c *Core) adoptRecord(ch choice) {
 		}
 	}
 	if len(c.record.Denied) > 0 && merged.supersedesDenials(&c.record) {
-		c.failWaiting() // a waiting revocation must not be acknowledged without its denial
+		c.failWaiting() // the merge discards this replica's revocation counts, so a waiting revocation is lost
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
-	// Adopt the lostQuorum flag together with the status section, because a loss of quorum may have
-	// made that section outdated.
+	// Take the lostQuorum flag from the member that supplies the status section. The flag describes that
+	// section, which may be outdated if the member had lost quorum.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
 	c.record, c.section = merged, c.sync.states[ch.status].Section
 }
@@ -120,9 +122,9 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
-// setMergedVersion sets the version of a merged document, so that two different documents never
-// have the same version. If the merge discarded a document with a higher version, or with other
-// changes under the same epoch, the new epoch is higher still.
+// setMergedVersion sets the version of a merged document, so that two different documents never have
+// the same version. The epoch is raised above that of every member if the merge discarded a document
+// with a higher version, or a different configuration with the same epoch.
 func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	version := operation.VersionOf(root)
 	if changed {

@@ -76,7 +76,7 @@ func TestReplicaIgnoresOutdatedSnapshot(t *testing.T) {
 	}
 }
 
-func TestNodeThatIsOnlyBehindReportsNoLoss(t *testing.T) {
+func TestLaggingNodeDoesNotReportLostChanges(t *testing.T) {
 	r := newGroupOfThree(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	for _, c := range r.cores {

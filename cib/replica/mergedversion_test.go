@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Both sides of a split make one change. Clients compare versions to detect a concurrent change,
-// so the discarded configuration must not have the epoch of the merged one.
-func TestDiscardedConfigurationHasAnotherEpoch(t *testing.T) {
+// Both sides of a split make one change, so they reach the same epoch. The merged configuration must
+// get a higher epoch than the discarded one, because clients compare versions to detect a concurrent
+// change.
+func TestMergedConfigurationHasHigherEpochThanDiscardedOne(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	loser := w.nodes[2]
@@ -30,8 +31,9 @@ func TestDiscardedConfigurationHasAnotherEpoch(t *testing.T) {
 	}
 }
 
-// A joining replica hangs, so the synchronization holds a grant until its client gives up. A
-// revocation on another node follows. The grant must not be sent again behind that revocation.
+// A joining replica hangs and stalls the synchronization. A request to grant a ticket waits in the
+// queue until its client gives up. A client on another node then revokes the ticket. The abandoned
+// request must not be resent after the revocation.
 func TestAbandonedGrantDoesNotOvertakeRevocation(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -62,8 +64,9 @@ func TestAbandonedGrantDoesNotOvertakeRevocation(t *testing.T) {
 	}
 }
 
-// A release without terms ignores the epochs in a patchset, so all members of its group must.
-func TestEpochsOfPatchsetAreCheckedByAllOrNone(t *testing.T) {
+// A release without election terms does not check the epochs in a patchset. While a member runs such a
+// release, the other members must skip the check too.
+func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 	for _, releases := range [][]protocol.Range{nil, withoutTerms} {
 		w := newRunningCluster(t, 2, releases)
 		n := w.nodes[0]

@@ -62,7 +62,7 @@ type message struct {
 	// The Out field lists the unresponsive members, which have not described their documents in the
 	// current synchronization.
 	Out []messaging.MemberID `codec:"x,omitempty"`
-	// The Speak field lists the protocol versions that each unresponsive member supports.
+	// Speak holds the range of supported protocol versions for each member in Out.
 	Speak []protocol.Range `codec:"xs,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
@@ -70,8 +70,8 @@ type message struct {
 	Durable uint64      `codec:"du,omitempty"` // kindAck: position of the last stored write
 	Failed  bool        `codec:"f,omitempty"`  // kindAck, kindPromise: the sender's disk has failed
 	Sum     uint64      `codec:"u,omitempty"`  // kindAck: checksum of the outcomes up to Pos
-	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: one of the writes changed the configuration
-	Repeat  bool        `codec:"rp,omitempty"` // kindConfirm: one of them is a configuration write that changed nothing
+	Stamp   bool        `codec:"sp,omitempty"` // kindConfirm: a waiting write changed the configuration
+	Repeat  bool        `codec:"rp,omitempty"` // kindConfirm: a waiting configuration write changed nothing
 
 	UpToDate bool `codec:"ud,omitempty"` // kindConfirm: the sender has all acknowledged writes; see [freshness]
 }
@@ -89,7 +89,7 @@ type sentRequest struct {
 	HeldOnly                        bool     `codec:",omitempty"`
 }
 
-// A statement is the description of its document that a member sends in a synchronization.
+// A statement describes a member's document. Each member sends one at the start of a synchronization.
 type statement struct {
 	Version cib.Version `codec:"v"`
 	Digest  string      `codec:"d"` // see [Core.digest]
@@ -112,10 +112,9 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// The Survivor flag decides a merge after a two-node cluster has split, because both sides may
-	// have used the same election term. The merge prefers the side that has the flag, since that
-	// side was not fenced. A member sets the flag if its group still has quorum and made its latest
-	// write with quorum but without a majority.
+	// Survivor is set if the member's group still has quorum, and made its latest write with quorum but
+	// without a majority. The flag breaks a tie after a two-node cluster has split, when both sides may
+	// have used the same term. The merge prefers the side with the flag, because that side was not fenced.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// missMajority pauses node 1 while nodes 2 and 3 acknowledge a write. Those nodes then lose power, and
-// the voter returns to node 1's ring without a replica. The result holds the events that node 1 has yet
-// to receive. The membership change is nil if node 1 was alone in its group.
+// missMajority pauses node 1 while nodes 2 and 3 acknowledge a write. Those two nodes then lose power.
+// The one passed as voter rejoins the ring of node 1, without starting its replica. The results are the
+// two events that node 1 has yet to receive. The first is nil if node 1 was alone in its group.
 func (w *simCluster) missMajority(voter *node) (change, quorum Event) {
 	paused := w.nodes[0]
 	group := w.members(0)
@@ -106,7 +106,8 @@ func TestReplicaThatMissedMajorityDoesNotClaimToBeCurrent(t *testing.T) {
 	}
 }
 
-// A node that boots raises the ring number by many steps. That must not count against it in later rings.
+// When a node boots, the ring's sequence number jumps, as if a ring had been missed. In later rings,
+// that old jump must not make the replica treat its own document as outdated.
 func TestReplicaStaysCurrentBesideVoterThatBootedEarlier(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -17,9 +17,9 @@ func (w *simCluster) upgrade(n *node) {
 	w.drain()
 }
 
-// While an older release is in the group, the replicas compare their documents through a
-// synchronization after an administrator's write. That must not end the dampening of an attribute.
-func TestWriteDuringUpgradeKeepsAttributeDampened(t *testing.T) {
+// While an older release is in the group, an administrator's write can trigger a synchronization that
+// only compares the documents. That synchronization must not write a dampened attribute value early.
+func TestWriteDuringUpgradeDoesNotFlushDampenedAttribute(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	n := w.nodes[0]
@@ -41,8 +41,9 @@ func TestWriteDuringUpgradeKeepsAttributeDampened(t *testing.T) {
 	}
 }
 
-// An older release does not name the grants in the status section that it sends. The name that the
-// other members give such a grant must differ from that of an earlier grant, which has been revoked.
+// A ticket is granted, revoked and granted again. An older release then sends the status section,
+// without the unique name of the new grant. The other members make up a name. It must differ from the
+// name of the first grant, or the ticket would count as revoked.
 func TestTicketGrantedAgainDuringUpgradeStaysGranted(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

@@ -5,9 +5,9 @@ package replica
 
 import "testing"
 
-// The only running cibd dies, and another node boots with an empty status section. That node becomes the
-// DC and writes to the first node's entry, for example to record the outage. The entry has still never
-// had the node's own attributes.
+// The cibd of node 1 is the only one running, and dies. Node 2 boots with an empty status section and
+// writes to the entry of node 1, as a DC does to record an outage. Although that entry is no longer
+// empty, node 1 must restore its own attributes when its cibd restarts.
 func TestOwnAttributesSurviveWritesToNewStatusSection(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]

@@ -9,20 +9,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// unnamedNode is a placeholder for a configured node whose ID is unknown. If corosync.conf has no
-// node list, only the number of missing votes shows that nodes are absent. Lists of configured
-// nodes have one placeholder for each such node, so that their length is always the size of the
-// cluster.
+// unnamedNode is a placeholder for a configured node whose ID is unknown. If corosync.conf has no node
+// list, absent nodes can be counted from the missing votes, but not identified. A list of configured
+// nodes has one placeholder for each of them, so that its length is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed limits the number of [unnamedNode] placeholders in a list. The limit is safe, because
-// no ring has enough nodes to outvote that many placeholders.
+// maxUnnamed limits the number of [unnamedNode] placeholders in a list. Cutting a list short cannot
+// create a false majority, because no ring has this many nodes.
 const maxUnnamed = 1024
 
-// configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent
-// nodes, each missing vote counts as one node. This gives too many nodes if a node has several
-// votes or a quorum device does not vote. The error is safe, because a majority of the larger
-// number is also a majority of the real nodes.
+// configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes,
+// each missing vote counts as one node. The result then has too many nodes if a node has several votes
+// or a quorum device does not vote. Overcounting is safe, because it only makes a majority harder to
+// reach.
 func configuredNodes(view messaging.QuorumView) []messaging.NodeID {
 	var nodes []messaging.NodeID
 	namesAbsent := slices.ContainsFunc(view.Nodes, func(n messaging.Node) bool { return !n.Member })

@@ -26,9 +26,9 @@ func (w *simCluster) coldStart(list []int, up ...int) {
 	w.drain()
 }
 
-// Two of three nodes fail, and the third continues with a node list that contains only
-// itself. The failed nodes are repaired, and boot once or twice with their old node list.
-// They receive no new writes, so they must not roll back the third node's configuration.
+// Two of three nodes fail. The third is given a node list that contains only itself, and accepts
+// writes. The failed nodes are repaired and boot once or twice with the old node list, but receive no
+// writes. When all three meet again, the third node's configuration must win.
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
@@ -64,9 +64,10 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A node makes a write while it has quorum only through a quorum device. All three nodes
-// later receive that write. Node 3 then misses further writes, and runs with a node list
-// that contains only itself. The first write must not make node 3 count as a majority.
+// A node makes a write while it has quorum only through a quorum device. All three nodes later receive
+// that write. Node 3 then misses further writes, and is started with a node list that contains only
+// itself. It must not count as a majority, even though its document includes a write that was made with
+// quorum.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
@@ -87,9 +88,10 @@ func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// Without a node list (transport udp with expected_votes), the quorum view lists only the
-// nodes that are in the ring. The configuration never changes in this test. A bare majority
-// starts, and one of its disks is slow or full. After a power failure, another majority starts.
+// Without a node list (transport udp with expected_votes), the quorum view names only the nodes that
+// are in the ring. Just enough nodes for a majority start and receive a write, while one of their disks
+// is slow or full. After a power failure, a different majority starts. It must have the write if the
+// write was acknowledged. The cluster's size never changes in this test.
 func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	for _, tc := range []struct {
 		name          string
@@ -126,7 +128,7 @@ func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	}
 }
 
-func TestConfiguredNodesIncludeThoseKnownOnlyByVotes(t *testing.T) {
+func TestMissingVotesCountAsAbsentNodes(t *testing.T) {
 	two := []messaging.Node{{ID: 1, Votes: 1, Member: true}, {ID: 2, Votes: 1, Member: true}}
 	for name, tc := range map[string]struct {
 		view messaging.QuorumView

@@ -5,9 +5,10 @@ package replica
 
 import "testing"
 
-// After a cold start, a ticket manager records that this site does not hold the ticket. Only node 1
-// stores that revocation before it goes down. The other two nodes then establish a major term, in
-// which the ticket is granted. The return of node 1 must not end that later grant.
+// After a cold start, a ticket manager revokes a ticket that is not granted, to record that this site
+// does not hold it. Only node 1 stores that revocation, and then goes down. The other two nodes begin a
+// new term as a majority, and the ticket is granted. When node 1 returns, its old revocation must not
+// end the grant.
 func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	for name, revoke := range map[string]func(w *simCluster, n *node){
 		"control": func(*simCluster, *node) {},
@@ -48,9 +49,10 @@ func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	}
 }
 
-// Node 1 misses the major term in which the ticket is granted, and then receives a revocation. The
-// merge must apply that revocation if it is acknowledged, whether before or after the merge.
-func TestAcknowledgedRevocationOfOutdatedNodeEndsGrant(t *testing.T) {
+// Node 1 is down while the majority is granted a ticket. A client then revokes the ticket on node 1. If
+// that revocation is acknowledged, before or after the merge, the merged document must not have the
+// grant.
+func TestRevocationAcknowledgedByOutdatedNodeEndsTicketGrant(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -33,8 +33,10 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 	w.drain()
 }
 
-// The older node has the higher version, because it was written to without quorum.
-func TestWritesOfAnUpgradedSurvivorOutrankAnOlderNodeThatBoots(t *testing.T) {
+// The node with the older release accepts writes without quorum, which gives its document the higher
+// version. The upgraded node acknowledges a write with quorum, so its document must still win the
+// merge.
+func TestUpgradedNodeWithQuorateWritesWinsMergeAgainstOlderRelease(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
 	w.drain()
@@ -49,8 +51,9 @@ func TestWritesOfAnUpgradedSurvivorOutrankAnOlderNodeThatBoots(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The upgraded node has missed writes and has made none of its own, so its quorum must not decide.
-func TestOutdatedUpgradedNodeYieldsToAnOlderNodeThatBoots(t *testing.T) {
+// The upgraded node has quorum, but it has missed writes and has made none of its own. Having quorum
+// must not be enough for its document to win the merge.
+func TestUpgradedNodeThatMissedWritesLosesMergeAgainstOlderRelease(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.crash(outdated)
 	w.drain()

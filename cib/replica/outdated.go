@@ -16,33 +16,40 @@ import (
 // After that, its waiting configuration writes fail with an error that says they may be lost.
 const outdatedTicks = 20
 
-// ringStep is the least amount by which a ring's sequence number exceeds those of its members' previous
-// rings. After a larger step, the other members may have been in a ring without this node.
+// ringStep is the minimum increase in the sequence number from one ring to the next. If this node sees
+// a larger increase, the other nodes may have formed a ring without it in between.
 const ringStep = 4
 
 // freshness tracks whether a replica is known to have all acknowledged writes.
 type freshness struct {
-	// upToDate is set when a term is established. It is cleared whenever other replicas may go on to
-	// acknowledge writes without this one: when the node loses quorum, when this replica drops out
-	// of the group or is excluded from it, when a member's node leaves the ring, and in the case that
-	// [Core.enterRing] describes. Quorum views alone would not be enough, because a slow reader may
-	// never see the one that lacks quorum.
+	// upToDate is set when a term is established. It is cleared whenever other replicas might acknowledge
+	// writes without this one:
+	//
+	//   - The node loses quorum.
+	//   - This replica drops out of the group or is excluded from it.
+	//   - A member's node leaves the ring.
+	//   - The ring changes while the group has fewer than half of the nodes (see [Core.enterRing]).
+	//
+	// The first case alone would not be enough, because a slow reader may never see the quorum view that
+	// reports the loss.
 	upToDate bool
-	// The hadAllWrites flag is set if the replica has been in a group that is entitled to a term,
-	// and has neither lost quorum nor dropped out of the group since. Unlike upToDate, it needs no
-	// disk and outlasts the loss of a member, because recovery depends on it.
+	// The hadAllWrites flag is set once the replica's group is entitled to a term. It is cleared when the
+	// replica loses quorum or drops out of the group, and by [Core.checkCompanions]. Recovery from failures
+	// depends on this flag. Unlike upToDate, it therefore does not wait for any disk, and normally stays
+	// set when another member leaves.
 	hadAllWrites bool
-	// The companions field lists the nodes that are not known to have left this node's ring since
-	// [Core.checkCompanions] last ran.
+	// The companions field lists the nodes that were in the ring when [Core.checkCompanions] last ran,
+	// minus those that are known to have left since.
 	companions []messaging.NodeID
 	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
 	afterGap   bool   // there may have been another ring between that ring and this node's previous one
 	waited     int    // ticks for which a write has waited for the other replicas
 }
 
-// enterRing records the ID of the latest ring. Only the nodes in the group are known to have stayed with
-// this one since the previous ring. If they are fewer than half, the others may have formed a majority
-// in between, for example while this node was paused.
+// enterRing records the ID of the latest ring. It clears the upToDate flag if the ring is new and the
+// group has fewer than half of the nodes. Only the group's nodes are known to have stayed with this
+// node. The others may have formed a majority between the two rings, for example while this node was
+// paused.
 func (c *Core) enterRing(id messaging.RingID) {
 	if id.Seq > c.ringID.Seq && c.ring != nil && 2*len(nodesOf(c.members)) < len(c.ring.Nodes) {
 		c.fresh.upToDate = false
@@ -50,8 +57,9 @@ func (c *Core) enterRing(id messaging.RingID) {
 	c.ringID = id
 }
 
-// checkCompanions clears the hadAllWrites flag if nodes have joined the ring that may have been part of a
-// majority without this node. A node that was paused never sees a ring without quorum in that case.
+// checkCompanions clears the hadAllWrites flag if other nodes may have formed a majority without this
+// one. That is possible if nodes have joined the ring and fewer than half of all nodes stayed with this
+// one. Watching for a loss of quorum is not enough, because a paused node never sees one.
 func (c *Core) checkCompanions() {
 	if c.ring == nil || c.ring.Seq < c.ringID.Seq {
 		return // the quorum view of the group's ring has yet to arrive
@@ -67,9 +75,9 @@ func (c *Core) checkCompanions() {
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }
 
-// doubtCompanions drops the companions that may have been in another ring before the present one. The group
-// reports only the departure of nodes that have a replica. Any other node is known to have stayed only if
-// the ring numbers leave no room for another ring.
+// doubtCompanions removes the nodes without a replica from the companions list if the ring's sequence
+// number has skipped a step. Such nodes may have been in another ring in between. Their departure would
+// have gone unnoticed, because the process group reports only on nodes that have a replica.
 func (c *Core) doubtCompanions() {
 	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
 		present := nodesOf(c.members)
@@ -77,7 +85,8 @@ func (c *Core) doubtCompanions() {
 	}
 }
 
-// noteNodesDown handles the members that have left the group together with their nodes.
+// noteNodesDown handles the members that left the group because their nodes left the ring. Those
+// members may go on to acknowledge writes elsewhere, so this replica no longer counts as up to date.
 func (c *Core) noteNodesDown(left []messaging.MemberChange) {
 	for _, l := range left {
 		if l.Reason == messaging.ReasonNodeDown {
@@ -117,14 +126,15 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync returns an error for a HeldOnly cib_sync request if the document may lack acknowledged
-// writes. Such a request cannot wait for the other replicas as a durable one does, because a
-// controller's other writes are queued behind it. Only the origin calls checkSync.
+// checkSync refuses a HeldOnly cib_sync request if the document may lack acknowledged writes. An
+// ordinary cib_sync waits for the missing replicas instead. A HeldOnly one cannot, because it would
+// block the controller's other writes. Only the replica that sent the request calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil
 	}
-	// The quorum view comes from a stream of its own. Until it arrives, the flag describes an earlier ring.
+	// The quorum view may arrive later than the group's events. Until it does, hadAllWrites describes an
+	// earlier ring and cannot be trusted.
 	if c.fresh.hadAllWrites && c.fresh.checkedIn >= max(c.ringID.Seq, askedRing(m.Req.Data)) {
 		return nil
 	}

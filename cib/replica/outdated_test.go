@@ -5,8 +5,9 @@ package replica
 
 import "testing"
 
-// startOutdatedReplica lets node 1 miss a write and start first after a power failure. Node 2
-// then gives the ring quorum, but its replica does not run yet.
+// startOutdatedReplica creates a cluster in which node 1 has missed writes and is the first to start
+// after a power failure. Node 2 then joins the ring and provides quorum, but does not start its replica
+// yet.
 func startOutdatedReplica(t *testing.T) (w *simCluster, outdated *node) {
 	t.Helper()
 	w = newRunningCluster(t, 3, nil)

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A controller's cib_sync succeeds only if the replica has the acknowledged writes. It waits for no disk.
-func TestHeldOnlySyncFailsOnOutdatedReplica(t *testing.T) {
+// A controller's cib_sync request must succeed only if the replica has all acknowledged writes. The
+// request must not wait for any disk.
+func TestControllerSyncRequestFailsOnOutdatedReplica(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster)
 		current bool
@@ -29,7 +30,7 @@ func TestHeldOnlySyncFailsOnOutdatedReplica(t *testing.T) {
 			w.boot(w.nodes[1])
 		}},
 		"a paused node meets a node that has lost its replica": {fault: func(w *simCluster) {
-			w.ring += 2 // The other nodes have had a ring of their own.
+			w.ring += 2 // skip a ring that the other nodes formed without this one
 			n, voter := w.nodes[0], w.nodes[1]
 			change := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: w.ring}, Members: []messaging.MemberID{n.member}}
 			for _, other := range w.nodes[1:] {

@@ -31,11 +31,13 @@ type ownAttrs struct {
 	// deleted the attribute.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
-	// Saved is set if State comes from the snapshot of the member's previous process. It may then be
-	// older than the running members' copy, so it is used only if the cluster has lost the node's attributes.
+	// Saved is set if State comes from the snapshot that the member saved before it restarted. The running
+	// members may have newer values, so State is then used only if the cluster has lost the node's
+	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the identity of the snapshot's status section. Any other section lacks the node's
-	// attributes, even if the cluster has already written to the node's entry in it.
+	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a
+	// different section, that section counts as lacking the node's attributes, even if it has other data
+	// for the node.
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -55,8 +57,8 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 // serial number.
 type attrHistory struct {
 	separations uint64
-	names       map[string]uint64           // the latest separation at which the node had each attribute
-	together    map[messaging.NodeID]uint64 // the latest separation until which each node was in the group
+	names       map[string]uint64           // by attribute: the last separation at which this node had it
+	together    map[messaging.NodeID]uint64 // by node: the last separation before which it was in the group
 }
 
 // noteSeparation records the names of this node's current attributes. It is called when this
@@ -91,9 +93,9 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact
-// with the joining members. If those members have any other attribute for this node, they must have
-// set it themselves.
+// hadAttrs returns the sorted names of the attributes that this node has had at any time since it lost
+// contact with the joining members. Any other attribute that those members have for this node was set
+// by them, not deleted by this node.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -139,8 +141,9 @@ func (c *Core) ownAttrs() *ownAttrs {
 	return own
 }
 
-// savedState returns a node's node_state element from the status section of a snapshot, or nil if
-// it has no transient attributes. It omits a request to shut down, which the controller repeats if it still applies.
+// savedState returns a node's node_state element from the status section of a snapshot, or nil if the
+// element has no transient attributes. The "shutdown" attribute is removed; the controller sets it
+// again if the node is still shutting down.
 func savedState(status []byte, node messaging.NodeID) *etree.Element {
 	section, err := document.Parse(status)
 	if err != nil {
@@ -159,14 +162,14 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 	return state
 }
 
-// isOnRecord reports whether a node_state element has more than the node's membership. If it has not, the
-// status section has never had the node's attributes, or the cluster has erased them with its history.
+// isOnRecord reports whether a node_state element has any children, such as transient attributes or
+// resource history. If it has none, the node's attributes were either never written or erased together
+// with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// restoreAttrs restores node attributes in the chosen status section, and reports whether
-// it changed root. The status section may come from just one of the merging partitions.
-// Each member of the other partitions gets back the attributes that it reported for its
-// own node.
+// restoreAttrs copies the attributes that members reported for their own nodes into the chosen status
+// section, and reports whether it changed root. This is needed because the section comes from only one
+// of the merging partitions, and may lack the current attributes of nodes in the others.
 func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	changed := false
 	for _, m := range c.members {

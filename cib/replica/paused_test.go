@@ -5,9 +5,10 @@ package replica
 
 import "testing"
 
-// Node 1 is paused while node 2 has no replica. Nodes 2 and 3 acknowledge a write in the meantime, and node 1
-// then finds itself in a ring with node 3, whose replica has died. Node 1 never sees a ring without quorum.
-func TestPausedNodeDoesNotAcknowledgeWritesAfterMissedMajority(t *testing.T) {
+// Node 1 is paused while the replica of node 2 is down. That replica starts, and nodes 2 and 3
+// acknowledge a write. Node 1 resumes in a ring with node 3, whose replica has died. Node 1 has never
+// seen a ring without quorum, but it has missed a write, so it must not acknowledge new ones.
+func TestNodeThatMissedWritesWhilePausedDoesNotAcknowledgeNewOnes(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	paused, second, third := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -56,13 +56,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether member m's document must win a merge against a document from
-// an older release, even one with a higher version. The older document comes from a node that
-// missed a software upgrade.
+// succeedsOlderRelease reports whether the document of member m must win a merge against the document
+// of a node that missed a software upgrade, even if that node has a higher version. It must win if all
+// of the following are true:
 //
-// Three conditions must hold. First, m's document was originally written by an older release.
-// Second, it was later modified with quorum. Third, it is still current: m's group has quorum, or a
-// majority of the document's voters (see record.Voter) are present.
+//   - It was originally written by an older release.
+//   - It was later modified with quorum.
+//   - It is still current: m's group has quorum, or most of its voters (see record.Voter) are present.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -103,18 +103,17 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
 		})
 	}
-	// Rule out the documents that missed the latest election [term] with a majority. A document
-	// from that term already contains every write that earlier majorities acknowledged. Two kinds
-	// of documents are exempt: those written with quorum but without a majority, and those written
+	// Rule out the documents that missed the latest [term] that a majority established. This is safe
+	// because a document from that term contains every write that earlier majorities acknowledged. It may
+	// lack other writes, so keep a document that was written with quorum but without a majority, or written
 	// later under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// Keep unacknowledged writes from winning a merge in a two-node cluster. In such a cluster, a
-	// majority means that both nodes have applied the write, and a node gets a weak stamp only while
-	// it still has all that it applied. So if the other node has extra writes from the same election
-	// term, those writes were never acknowledged. They must not win against the later writes.
+	// In a two-node cluster, prefer a document with weak writes (see [stamp]) to one with more writes in
+	// the same term. Those extra writes were never acknowledged: both nodes would have had to apply them,
+	// and a node makes weak writes only while it still has everything that it applied.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -130,9 +129,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// wroteWithOtherNodeList reports whether member m, compared with each of the other members, wrote
-// in a later election [term] and used a different node list. The node list matters because
-// majorities of two different lists need not have a node in common.
+// wroteWithOtherNodeList reports whether member m has both a later write and a different node list than
+// each of the other members. Writes are compared by [term]. The node list matters because a majority of
+// one list need not overlap with a majority of another.
 func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -157,8 +156,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(x.InTerm || x.Quorate || x.HoldsTicket, y.InTerm || y.Quorate || y.HoldsTicket),
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
-			// With two_node, both partitions may have quorum. Each then increments the minor number
-			// of its election [term] independently.
+			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
+			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
@@ -271,9 +270,10 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 	return merged
 }
 
-// endedGrants merges the members' lists of ended grants, oldest grant first. Nothing shows which
-// list is the latest, so it takes the entries of all lists in turn, newest first, until the result is
-// full. An old list therefore cannot displace another member's latest revocations.
+// endedGrants merges the members' lists of ended ticket grants into one list of limited length, oldest
+// grant first. It is unknown which member's list is the most recent. The function therefore takes the
+// newest entry of every list, then the second newest, and so on. That way, an old list cannot push out
+// another member's latest revocations.
 func (s statements) endedGrants(members []messaging.MemberID) []string {
 	var all []string
 	for age := 1; age <= maxRevoked; age++ {

@@ -46,8 +46,8 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// The Weak field counts further writes that belong to no election [term]. They were made after
-	// the write numbered Index, while the ring had quorum but some of its nodes ran no replica.
+	// Weak counts the "weak" writes that followed the write numbered Index. A weak write belongs to no
+	// [term], because it was made while the ring had quorum but some of its nodes ran no replica.
 	Weak uint64 `codec:"w,omitempty"`
 }
 
@@ -75,23 +75,24 @@ type record struct {
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// The Voter flag is set if this replica has stored the document during an election [term] with
-	// a majority. All other fields except Granted are equal on all members of a group.
+	// Voter is set if this replica has stored the document during a [term] that a majority established.
+	// Voter and Granted are the only fields that may differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
-	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
-	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
-	// those are not meant to override the documents of other replicas.
+	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading
+	// the CIB also increments admin_epoch. Those increments are not recorded here, because they are not
+	// meant to override other replicas' documents.
 	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
 	// The Past field holds the number of configuration changes that each earlier group made, oldest
 	// group first. It excludes the latest group.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// The Denied field counts the ticket revocations that a replica applied without knowing that
-	// the ticket was granted (see [denials]).
+	// Denied counts the revocations of tickets that were not granted as far as the replica knew (see
+	// [denials]).
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
-	// Granted lists the tickets that this replica holds. It is stored only so that the log can name
-	// the tickets that a restart has lost. It is never sent, and never restores a grant.
+	// Granted lists the tickets that are granted in this replica's document. It is stored only so that the
+	// log can name the tickets that were lost in a restart. It is never sent to other replicas or used to
+	// restore a grant.
 	Granted grants `codec:"-" json:"granted,omitempty"`
 
 	// The fields Written and Last change with each write, so they are stored in Mark.Head.
@@ -119,7 +120,8 @@ func (r *record) mark() Mark {
 	}
 	w := r.Written
 	head := fmt.Sprintf(headFormat, w.Term.Major, w.Term.Minor, w.Index, w.Weak, r.Last.Count, cmp.Or(r.Last.Group, "-"))
-	// The mark is stored in an XML comment, which cannot contain "--". A ticket's name can.
+	// Escape "--". It may occur in a ticket's name, but is not allowed in the XML comment that stores the
+	// mark.
 	return Mark{Base: strings.ReplaceAll(string(base), "--", `-\u002d`), Head: head}
 }
 
@@ -165,8 +167,8 @@ func (r *record) countChange(group string) {
 	r.Last.Count++
 }
 
-// contains reports whether the document is known to include a group's changes. The argument names
-// the group and the number of changes.
+// The contains method reports whether the document is known to include all the changes that the segment
+// counts.
 func (r *record) contains(s segment) bool {
 	covers := func(own segment) bool { return own.Group == s.Group && own.Count >= s.Count }
 	return s.Count == 0 || covers(r.Last) || slices.ContainsFunc(r.Past, covers)

@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// setAttrOf submits an update of a transient attribute of the node owner on the node n.
+// setAttrOf makes node n submit an update of a transient attribute that belongs to another node or to n
+// itself. An empty value deletes the attribute.
 func (w *simCluster) setAttrOf(n, owner *node, name, value string) {
 	n.next++
 	up := cib.AttrUpdate{Node: fmt.Sprint("node", owner.id), Name: name, Value: value, Delete: value == ""}
 	w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: fmt.Sprint(owner.id), AttrUpdate: up}})
 }
 
-// attrOf returns the value of a transient attribute of the node owner, as the node n sees it.
+// attrOf returns the value that node n has for a transient attribute of the given owner.
 func attrOf(n, owner *node, name string) string {
 	for _, a := range n.core.Attrs(name, fmt.Sprint("node", owner.id)) {
 		return a.Value
@@ -27,8 +28,9 @@ func attrOf(n, owner *node, name string) string {
 	return ""
 }
 
-// splitAndRejoin separates a node from the others so briefly that both sides learn of the split and of the
-// merge in one membership change. Only that node receives the message that it was sending.
+// splitAndRejoin briefly separates a node from the others. Both sides learn of the split and of the
+// merge in a single membership change. The message that the node was sending is delivered only to the
+// node itself.
 func (w *simCluster) splitAndRejoin(alone *node) {
 	w.handle(alone, &Deliver{From: alone.member, Body: w.sent[alone.id][0], Transitional: true})
 	w.sent[alone.id] = nil

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Node 1 loses its quorum lease for a moment, while its group keeps a major term. A change that it
-// makes in that moment is repeated with quorum. After a power failure, node 3 lacks the change,
-// starts first, and accepts writes without quorum.
+// Node 1 briefly loses its quorum lease while the other nodes keep their term. It makes a change during
+// that time, and a client repeats the request once quorum is back. After a power failure, node 3 starts
+// first without the change and accepts writes without quorum. The change must survive the merge.
 func TestWriteRepeatedAfterLapseOfQuorumIsKept(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
@@ -40,9 +40,10 @@ func TestWriteRepeatedAfterLapseOfQuorumIsKept(t *testing.T) {
 	}
 }
 
-// Node 1 is cut off and misses a grant. Node 2 then reboots into node 1's ring, so that the ring has
-// quorum before node 2's replica runs. A client revokes the ticket on node 1, whose status section
-// does not show the grant, and node 3 returns with the grant.
+// Node 1 is cut off and misses the grant of a ticket. Node 2 then reboots and joins node 1, so their
+// ring has quorum before node 2's replica runs. A client revokes the ticket on node 1, which does not
+// know of the grant. That revocation must not be acknowledged, because node 3 then returns with the
+// grant.
 func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
 	modify := func(attrs string) cib.Request {
 		data := []byte(`<tickets><ticket_state id="main" ` + attrs + `/></tickets>`)
@@ -79,8 +80,9 @@ func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
 	}
 }
 
-// A revocation waits for slow disks. The ticket manager sends it again with a new expiry time. The
-// second request must wait too, because the grant returns if the two nodes lose power.
+// While a ticket revocation is waiting for slow disks, the ticket manager sends it again with a new
+// expiry time. The second request must wait for the disks too. Until the revocation is stored, a power
+// loss could bring the grant back.
 func TestRepeatedRevocationWithOtherAttributesWaitsForDisks(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

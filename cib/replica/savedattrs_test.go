@@ -5,8 +5,9 @@ package replica
 
 import "testing"
 
-// A node's cibd restarts, and its snapshot cannot supply the status section. The node's own attributes must
-// survive, because its resources are demoted without a promotion score and stopped without pingd.
+// A node's cibd restarts and may not resume the whole status section from its snapshot. The node's own
+// attributes must still be restored. Otherwise its resources would be demoted for lack of a promotion
+// score, or stopped for lack of pingd.
 func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, n, other *node){
 		"the other node is lost during the restart": func(w *simCluster, n, other *node) {
@@ -46,7 +47,8 @@ func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
 	}
 }
 
-// The other replicas have kept the status section, so they know better than the snapshot.
+// While a node's cibd is down, another replica keeps running and changes that node's attributes. The
+// restarted cibd must not overwrite those changes with the values from its snapshot.
 func TestSnapshotDoesNotUndoChangesOfOwnAttributes(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]

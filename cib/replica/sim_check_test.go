@@ -60,9 +60,9 @@ func (w *simCluster) lostWrites() []string {
 }
 
 // checkCount verifies that each increment was applied at most once, and exactly once if it was
-// acknowledged. There is one documented exception. A crashed node may return with a write that the
-// other nodes missed. Its configuration may then replace theirs, which drops the results that are
-// remembered for deduplicating retries.
+// acknowledged. It allows one documented exception. A crashed node may return with a write that the
+// others missed, so that its configuration replaces theirs. They then forget the results of earlier
+// requests, and may apply a retry a second time.
 func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries
@@ -110,7 +110,7 @@ func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...pro
 
 var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
 
-func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
+func TestAcknowledgedWritesSurviveMinorityOfNodesCrashing(t *testing.T) {
 	acked := 0
 	for seed := range seedCount() {
 		acked += len(simulate(t, seed, 3+2*int(seed%2), false).acked)

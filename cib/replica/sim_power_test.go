@@ -71,8 +71,8 @@ func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 // injectFault injects one random fault or repair.
 func (w *simCluster) injectFault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	// Node 1 must not be in the ring without a running replica. It would give node 2
-	// quorum, and node 2 would then acknowledge its waiting writes alone.
+	// With an arbiter, node 1 must not be in the ring while its replica is down. Node 2 would get quorum
+	// from it, and would acknowledge writes that only node 2 has.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(23); {
 	case n.absent:

@@ -40,7 +40,8 @@ func (w *simCluster) stallRing(part int) {
 	}
 }
 
-// remaining returns the members of n's old group that are still with n.
+// The remaining method returns the members of the given group that are still in the same partition as
+// node n.
 func (w *simCluster) remaining(n *node, group []messaging.MemberID) []*node {
 	return slices.DeleteFunc(w.peers(w.part[n.id]), func(p *node) bool { return !slices.Contains(group, p.member) })
 }
@@ -104,8 +105,8 @@ func (w *simCluster) openGap(n *node, count int, senders []*node) {
 	}
 }
 
-// checkDisks is called when a write has been acknowledged with quorum. It records the write if so
-// few disks have it that a later majority could miss it.
+// checkDisks is called when a write has been acknowledged with quorum. If fewer than half of the disks
+// have the write, a later majority could miss it, so it is added to w.unstored.
 func (w *simCluster) checkDisks(id string) {
 	if !w.checksDisks {
 		return

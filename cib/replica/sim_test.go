@@ -77,9 +77,10 @@ type simCluster struct {
 	noNodeList bool
 	// If lossy is set, membership changes lose messages, and quorum views may be late.
 	lossy bool
-	// If checksDisks is set, a write that is acknowledged with quorum must be on half of the disks.
+	// If checksDisks is set, every write that is acknowledged with quorum must be on at least half of the
+	// disks.
 	checksDisks bool
-	unstored    []string // the writes that were not
+	unstored    []string // the writes that failed the checksDisks check
 }
 
 func newSimCluster(t testing.TB, seed uint64, n int) *simCluster {

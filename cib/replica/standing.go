@@ -28,7 +28,7 @@ type ringReport struct {
 	Nodes   []messaging.NodeID `codec:"n"`           // all configured nodes; see [unnamedNode]
 	Members []messaging.NodeID `codec:"m"`           // the nodes that are in the ring
 	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
-	Current bool               `codec:"c,omitempty"` // the sender has all acknowledged writes; see [freshness]
+	Current bool               `codec:"c,omitempty"` // the sender's hadAllWrites flag; see [freshness]
 }
 
 // onQuorumView handles a new quorum view.
@@ -51,9 +51,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's view of the ring to the group. It skips a view from an older ring
-// than the group's. A view from a newer ring is harmless, because the group changes before the
-// report arrives and the members then ignore the report.
+// reportRing sends this member's quorum view to the group, unless the view describes an older ring than
+// the group's. A view of a newer ring is sent, but has no effect: the group changes before the report
+// arrives, so the members ignore it.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
@@ -71,8 +71,8 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	}
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
-	// Members that have synchronized share one document, so one member's knowledge holds for all.
-	// A report from an earlier ring proves nothing, because the group may be about to end.
+	// If the sender has all acknowledged writes, so does this member, because they have synchronized their
+	// documents. A report from an earlier ring proves nothing, because the group may be about to end.
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.standingOf(c.self) > standingWeak || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
@@ -83,11 +83,12 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.answerCompletedWrites()
 }
 
-// decisiveReport returns the ring report that determines what kind of quorum the group has. The
-// order of arrival is ignored, because any report may be late. Reports about the newest ring are
-// preferred. Among those, a report of quorum wins, because a member's loss of quorum affects only
-// its own writes (see [Core.standingOf]). Any remaining tie goes to the longest node list, which is
-// the safest.
+// decisiveReport returns the ring report that determines what kind of quorum the group has. Any report
+// may arrive late, so the order of arrival is ignored. The criteria are, in order:
+//
+//  1. The newest ring.
+//  2. Quorum. A member that has lost quorum affects only its own writes (see [Core.standingOf]).
+//  3. The longest node list, which is the safest choice.
 func (c *Core) decisiveReport(latest *ringReport) *ringReport {
 	var reports []*ringReport
 	for _, m := range c.members {
@@ -133,9 +134,9 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// standingOf returns the kind of quorum that applies to a member's writes. All members compute the
-// same result. It is normally the group's kind of quorum. However, a member counts as having no
-// quorum only if it has reported that itself.
+// standingOf returns the kind of quorum that applies to a member's writes. All members compute the same
+// result. A member has no quorum if its own report says so. Otherwise the group's kind of quorum
+// applies, except that a lack of quorum reported by others counts as unknown.
 func (c *Core) standingOf(m messaging.MemberID) standing {
 	switch report := c.reports[m]; {
 	case report != nil && !report.Quorate:
@@ -146,8 +147,8 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether it is known yet if a write gets a [stamp]. The argument is the kind of
-// quorum that applies to the write.
+// isDecided reports whether the group can already tell if a write gets a [stamp]. It cannot while the
+// write's kind of quorum, s, is unknown, or while a proposed term is not yet established.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }

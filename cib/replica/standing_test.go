@@ -13,7 +13,7 @@ import (
 // membership change. Node 3's cibd is slow. It reports the loss of quorum after the other nodes
 // have reported the recovery, and then hangs. Nodes 1 and 2 have quorum and store a write. After a
 // power failure, node 3 starts first and accepts a write without quorum.
-func TestLateQuorumReportDoesNotLeaveWriteUnstamped(t *testing.T) {
+func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -59,10 +59,11 @@ func TestLateQuorumReportDoesNotLeaveWriteUnstamped(t *testing.T) {
 	})
 }
 
-// A node makes a change without quorum, and then gains quorum without a majority. It receives the
-// same request again and acknowledges it, although the request now changes nothing. Meanwhile the
-// other nodes have established a later election term with a majority, but have made no later write.
-func TestRepeatedWriteIsStampedWithoutMajority(t *testing.T) {
+// A node makes a change without quorum, and then gains quorum without a majority. A client repeats the
+// request, which now changes nothing, and the node acknowledges it. Meanwhile the other nodes have
+// begun a later term as a majority, but have written nothing. The acknowledged change must survive the
+// merge.
+func TestWriteRepeatedWithQuorumButNoMajoritySurvivesMerge(t *testing.T) {
 	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
 	retry := write
 	retry.ID = "request"

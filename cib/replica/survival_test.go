@@ -77,9 +77,8 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A replica joins and leaves during one synchronization, so two successive groups get the
-// same tag. A confirmation from the first group must not acknowledge a write in the
-// second.
+// A replica joins and leaves during one synchronization, so two successive groups get the same tag. A
+// late echo from the first group must not count as an acknowledgement of a write in the second.
 func TestReplicaIgnoresConfirmationFromEarlierGroup(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -22,8 +22,8 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// The keepsTimers flag is set while the synchronization has changed neither the group nor any
-	// member's state. Every dampened value then still has its timer.
+	// keepsTimers is set as long as the synchronization has changed neither the membership nor any member's
+	// state. The dampening timers are then all still running, so dampened values need not be written early.
 	keepsTimers bool
 	// The unsent field holds the description of this member's document until the description is
 	// sent. A member that resumes from a snapshot delays sending until the other members of its
@@ -134,7 +134,7 @@ func (c *Core) handleStatement(from messaging.MemberID, m message) {
 	}
 	c.sync.states[from] = *m.St
 	if c.sync.unsent != nil && (m.St.Running || m.St.Resumed) {
-		c.sendStatement() // that member has the status section, so the snapshot is not needed
+		c.sendStatement() // the sender has a status section, so stop waiting to resume from the snapshot
 	}
 	c.tryChoose()
 }
@@ -224,9 +224,9 @@ func (c *Core) checkSyncProgress() {
 	}
 }
 
-// speakFor keeps the version negotiation from excluding an unresponsive member. The negotiation
-// considers only the protocol versions that responsive members offer. So if an unresponsive member
-// needs a lower version, this member sends its [statement] again and offers that version.
+// speakFor lowers the protocol version that this member offers to one that the unresponsive members
+// support, and sends its [statement] again if necessary. Otherwise those members could be excluded,
+// because the negotiation considers only the offers of responsive members.
 func (c *Core) speakFor(unresponsive []protocol.Range) {
 	st := c.sync.states[c.self]
 	offered := st.Max

@@ -23,10 +23,9 @@ type quorumState struct {
 	// true if the member has stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// The minor field is the election [term] that the group agreed on while it had quorum but no
-	// majority. The term stays valid while some nodes in the ring have no replica in the group.
-	// That state is normal during a restart, because a node joins the ring before its replica joins
-	// the group.
+	// The minor field is the [term] that the group agreed on while it had quorum but no majority. That term
+	// stays valid even if a node without a running replica joins the ring. This happens at every restart,
+	// because a node joins the ring before its replica joins the group.
 	minor term
 	// The stamped flag is set if the document got a [stamp] under this quorum state and has not
 	// changed since.
@@ -53,10 +52,10 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm stops this replica from giving configuration writes a [stamp] and from acknowledging
-// them. It is called when the replica may have missed writes. If the replica continued, its
-// document could appear newer than those of the departed members, and a merge could drop a write
-// that they acknowledged. A new group always forms after this call.
+// leaveTerm is called when this replica may have missed writes. Until the next group forms, which
+// always follows, the replica neither acknowledges configuration writes nor gives them a [stamp]. New
+// stamps could make its document look newer than those of the departed members, and a merge could then
+// drop a write that they acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
@@ -148,10 +147,9 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many members must store a write or an election [term] on disk. The first
-// result applies normally. The second result is a lower number that is enough if all other disks
-// have failed. If the group has a majority, both numbers guarantee that any later majority includes
-// one of those disks.
+// disksNeeded returns how many members must have a write or a [term] on disk. Normally the first result
+// applies. The second, lower result is enough if the disks of all other members have failed. If the
+// group has a majority, either number guarantees that any later majority includes one of those disks.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -165,9 +163,9 @@ func (c *Core) writesInTerm(origin messaging.MemberID) bool {
 	return c.auth.established && c.standingOf(origin) > standingWeak
 }
 
-// stampWrite records that a member has written the configuration. The write gets a [stamp] only if
-// it belongs to a term. In a major term, every write does, even if its origin has reported a loss of
-// quorum: [Core.stampUnchanged] relies on such a term having no unstamped changes.
+// stampWrite records a member's configuration write, and gives it a [stamp] if it belongs to a term. In
+// a major term, every write gets a stamp, even if its sender has reported a loss of quorum.
+// [Core.stampUnchanged] relies on this.
 func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
 	c.auth.stamped = c.writesInTerm(origin) || c.auth.established && c.auth.standing == standingMajority
@@ -181,14 +179,13 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	}
 }
 
-// stampWeak sets the document's [stamp] outside any term. The stamp can outrank the writes of
-// absent replicas, so only a member that has all acknowledged writes may ask for it (see
-// [Core.onConfirm]).
+// stampWeak sets the document's [stamp] for a write that belongs to no term. With this stamp, the
+// document can win a merge against the writes of absent replicas. Only a member that has all
+// acknowledged writes may therefore request it (see [Core.onConfirm]).
 func (c *Core) stampWeak() {
-	// Advance the stamp to the last proposed election [term] if this node of a two-node cluster
-	// has no write from that term. A majority needs both nodes, so no write from that term was
-	// acknowledged by a majority. The new stamp keeps the other node's unacknowledged writes
-	// from winning a merge against this write.
+	// In a two-node cluster, the other node may have writes from the last proposed [term] while this node
+	// has none. Those writes cannot have been acknowledged by a majority, which needs both nodes. Advance
+	// the stamp to that term, so that they do not win a merge against this write.
 	written, promised := &c.record.Written, term{Major: c.record.Promised.Major}
 	if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 		*written = stamp{Term: promised}
@@ -197,11 +194,10 @@ func (c *Core) stampWeak() {
 	c.auth.stamped = true
 }
 
-// stampUnchanged updates the document's [stamp], if necessary, after a configuration write that
-// changed nothing. It reports whether it did. Such a write repeats an earlier change, and that
-// change may have been made without quorum. The stamp keeps a merge from discarding the change. No
-// stamp is needed in an election [term] with a majority, because such a term protects the whole
-// document.
+// stampUnchanged handles a configuration write that changed nothing, and reports whether it gave the
+// document a new [stamp]. Such a write may repeat a change that was first made without quorum. Now that
+// the change is being acknowledged, it needs a stamp so that a merge does not discard it. In a major
+// [term] no stamp is needed, because that term protects the whole document.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	needed := !c.auth.stamped && c.auth.established && c.standingOf(origin) == standingQuorum
 	if needed {
@@ -210,10 +206,10 @@ func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	return needed
 }
 
-// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older
-// releases rank documents by this flag first and by version second. They set the flag whenever
-// have-quorum is true. This release sets it less often, because have-quorum does not show which
-// replicas have the document.
+// claimsQuorum returns the Quorate flag that this member sends during a synchronization. Older releases
+// rank documents first by this flag and then by version, and set the flag whenever have-quorum is true.
+// This release has stricter conditions, because have-quorum does not prove that the replica has the
+// acknowledged writes.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
@@ -225,11 +221,12 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// The joining members may lack an acknowledged write. No term is established at this point if one of
-		// them has just booted, because a node enters the ring before its replica joins the group.
+		// This replica may have acknowledged a write that the joining members lack. The previous condition
+		// misses this case if a joining node has just booted. Such a node enters the ring before its replica
+		// joins the group, and no term is established in between.
 		return true
 	}
-	// When a majority shrinks, the remaining members still have all its writes. An example
-	// is the survivor in a two-node cluster.
+	// Claim quorum if the group was a majority at its last synchronization. Even if it has shrunk since,
+	// the remaining members have all its writes. An example is the survivor in a two-node cluster.
 	return isConfigured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }

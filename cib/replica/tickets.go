@@ -44,10 +44,11 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
-// doubts maps the name of each grant that a merge removed from an outdated status section to its
-// ticket. Nobody is known to have revoked such a grant, and another partition may still hold it, so
-// it ends there only if a client revokes the ticket here. The map belongs to the status section,
-// and is never modified once it is in use.
+// doubts tracks the ticket grants that a merge dropped only because the status section was outdated. It
+// maps each grant's name to its ticket. Another partition may still hold such a grant. The grant is not
+// recorded as revoked unless a client revokes the ticket in this partition.
+//
+// The map travels with the status section, and is never modified once it is in use.
 type doubts map[string]string
 
 // with returns a copy of d that includes the grant.
@@ -57,9 +58,9 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// denials counts the revocations of tickets that the replicas did not know to be granted. This
-// happens when the replicas have lost their status section, while another partition may still hold
-// the ticket. Each key combines the ticket and the revoking node, so that two partitions never
+// denials counts the revocations of tickets that were not granted as far as the replicas knew. Such a
+// revocation still matters: the replicas may have lost their status section while another partition
+// holds the ticket. Each key combines the ticket and the revoking node, so that two partitions never
 // increment the same count. The map is never modified once it is in use.
 type denials map[string]uint64
 
@@ -87,7 +88,8 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// exceed reports whether d counts a revocation of the ticket that the other map lacks.
+// The exceed method reports whether d has counted more revocations of the ticket than the other map,
+// for any node.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -98,11 +100,13 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether a merge must ignore the denials in another record of the same
-// document, because that record has missed a major [term]. The group of that term had every denial
-// that an earlier majority had acknowledged, and may have granted the ticket since. A record whose
-// latest term is a minor one is exempt: its group may have acknowledged a denial at any time, even
-// after such a grant.
+// supersedesDenials reports whether a merge must ignore the revocation counts ([denials]) in another
+// record of the same document. It must if the other record has missed a major [term]. The group of that
+// term knew of every revocation that an earlier majority had acknowledged, so any grant that it made is
+// newer.
+//
+// The counts are not ignored if the other record's latest term is a minor one. A group with a minor
+// term may have acknowledged a revocation at any time, even after such a grant.
 func (r *record) supersedesDenials(other *record) bool {
 	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
@@ -136,9 +140,10 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied has changed, deleted or named a ticket
-// that is now not granted. Its client relies on that state as on a revocation, even if this replica
-// knew of no grant. The status section may be outdated, or an earlier revocation not yet stored.
+// mayRevoke reports whether the write that was just applied must be treated as a ticket revocation,
+// although it may have ended no grant here. That is the case if it changed, deleted or named a ticket
+// that is now not granted. The client will rely on the ticket being revoked. Yet the status section may
+// be outdated, or an earlier revocation may not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -159,7 +164,7 @@ func namesTicket(data []byte, id string) bool {
 		(bytes.Contains(data, []byte(`"`+id+`"`)) || bytes.Contains(data, []byte(`'`+id+`'`)))
 }
 
-// exceed reports whether g includes a ticket that the other map lacks.
+// The exceed method reports whether g grants a ticket that the other map does not.
 func (g grants) exceed(other grants) bool {
 	for id := range g {
 		if other[id] == "" {
@@ -169,8 +174,9 @@ func (g grants) exceed(other grants) bool {
 	return false
 }
 
-// revokeDoubtedGrants ends the doubted grants of each ticket that a write has revoked or deleted,
-// and reports whether there were any. The argument holds the grants after the write.
+// revokeDoubtedGrants is called after a write. If the write revoked or deleted a ticket, it records
+// that ticket's grants in c.doubts as revoked. It reports whether there were any. The argument holds
+// the grants after the write.
 func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	var remaining doubts
 	for _, grant := range slices.Sorted(maps.Keys(c.doubts)) {
@@ -189,11 +195,13 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the status section that a merge chose is outdated, because the cluster
-// has continued without the member that supplies it. The other members may then have begun to
-// revoke that member's tickets before they lost power. A later election [term] without a majority
-// is not enough evidence, because with two_node both sides may have kept quorum. The same applies
-// to a section from a snapshot, or from a replica that had dropped out of its group.
+// isOutdated reports whether the status section that a merge chose is outdated. It is if the cluster
+// continued without the member that supplies the section. The other members may then have begun to
+// revoke that member's tickets, and lost power before they finished.
+//
+// A later minor [term] alone does not prove that the cluster continued, because with two_node both
+// sides may have kept quorum. Nor is it proof that the section comes from a snapshot, or from a replica
+// that had dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {
@@ -202,10 +210,11 @@ func (c *Core) isOutdated(source statement) bool {
 	return own.Promised.Major < c.record.Term.Major || source.LostQuorum && own.Term.compare(c.record.Term) < 0
 }
 
-// revokeEndedGrants removes the grants that a merged document must not keep, and reports whether it
-// changed the document. A ticket is revoked if a member knows that the grant has ended, or knows of
-// a revocation that the supplier of the status section missed. If the section is merely outdated,
-// the ticket's state becomes unknown, which does not affect other partitions (see [doubts]).
+// revokeEndedGrants removes the ticket grants that a merged document must not keep, and reports whether
+// it changed the document. A ticket is revoked if any member knows that its grant has ended, or knows
+// of a revocation that the chosen status section has missed. If there is no revocation but the section
+// is outdated, the ticket's state becomes unknown. Unlike a revocation, that does not end the grant in
+// other partitions (see [doubts]).
 func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	changed, outdated := false, c.isOutdated(source)
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -232,8 +241,8 @@ func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// revocationOf describes the client's revocation that ends a ticket's grant in the status section
-// that a merge chose. It returns "" if there is none.
+// revocationOf returns the reason to log if a client's revocation has ended the grant of a ticket in
+// the chosen status section. It returns "" if the grant still stands.
 func (c *Core) revocationOf(ticket string, source statement) string {
 	switch {
 	case slices.Contains(c.record.Revoked, c.grants[ticket]):
@@ -256,8 +265,8 @@ const (
 	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
 )
 
-// reportDroppedGrants logs each ticket that was granted earlier and no longer is. The reason applies
-// to those that no client is known to have revoked.
+// reportDroppedGrants logs each of the earlier grants whose ticket is no longer granted. The message
+// gives the reason argument, unless a client is known to have revoked the ticket.
 func (c *Core) reportDroppedGrants(earlier grants, reason string) {
 	for _, id := range slices.Sorted(maps.Keys(earlier)) {
 		switch {
@@ -274,9 +283,9 @@ func (c *Core) noticeDropped(ticket, reason string) {
 	c.notice(1, "ticket dropped without a revocation", "ticket", ticket, "reason", reason)
 }
 
-// formerGrants holds the grants of the previous process until the first synchronization ends. They
-// are only used for the log.
+// formerGrants holds the tickets that were granted before the daemon restarted, so that their loss can
+// be logged. It is kept until the first synchronization ends.
 type formerGrants struct {
 	grants grants
-	reason string // why they are lost, if they are
+	reason string // the reason to log if the grants turn out to be lost
 }

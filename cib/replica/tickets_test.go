@@ -90,9 +90,9 @@ func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	})
 }
 
-// A node with quorum but no majority revokes a ticket, and loses power before the revocation reaches its
-// disk. Neither the revocation nor its repetition is acknowledged. The other node has lost quorum, so it
-// must not bring the ticket back.
+// A node with quorum but no majority receives a ticket revocation twice, and loses power before it has
+// stored either request. Neither is acknowledged. The other node still has the grant, but has lost
+// quorum, so the merge must not restore the ticket from it.
 func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
@@ -116,9 +116,10 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	}
 }
 
-// With two_node and wait_for_all disabled, node 2 boots twice while it is cut off, and has quorum each
-// time. It has a later minor term than node 1, and has lost the status section with the grant.
-func TestMergeWithFreshNodeEndsOnlyRevokedTickets(t *testing.T) {
+// The cluster has two_node enabled and wait_for_all disabled. Node 2 boots twice while it is cut off,
+// and has quorum each time. It ends up with a later minor term than node 1, and without the ticket
+// grant. The merge must keep node 1's grant unless a client has revoked the ticket.
+func TestMergeWithRebootedNodeKeepsTicketUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
 			w := newRunningCluster(t, 2, nil)

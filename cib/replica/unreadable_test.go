@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// errorCounter counts the errors that replicas log, instead of ending the test.
+// errorCounter wraps a test so that errors logged by replicas are counted instead of failing the test.
 type errorCounter struct {
 	testing.TB
 	count int
@@ -22,7 +22,7 @@ func (c *errorCounter) Fatalf(string, ...any) { c.count++ }
 
 // A status write declares a namespace prefix on its <status> element, but the declaration is not
 // copied into the document. An outdated node then joins and must be able to synchronize.
-func TestOutdatedNodeSynchronizesAfterStatusWriteWithNamespace(t *testing.T) {
+func TestNamespaceInStatusWriteDoesNotBreakSynchronization(t *testing.T) {
 	withControl(t, "prefixed attribute", func(t *testing.T, prefixed bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -56,7 +56,7 @@ func TestOutdatedNodeSynchronizesAfterStatusWriteWithNamespace(t *testing.T) {
 	})
 }
 
-func TestSynchronizationDoesNotEndWithUnusableDocument(t *testing.T) {
+func TestSynchronizationStallsIfChosenDocumentIsUnparsable(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	outdated := w.nodes[2]
 	w.crash(outdated)

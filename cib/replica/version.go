@@ -104,7 +104,7 @@ func (c *Core) applyNegotiation(t negotiation) bool {
 		return true
 	}
 	c.mode, c.sync, c.fresh = ModeRefused, syncState{}, freshness{}
-	c.lineage, c.continuing = "", nil // its status section will become outdated
+	c.lineage, c.continuing = "", nil // an excluded replica's status section becomes outdated
 	c.notice(2, "this node is excluded from CIB replication", "why", t.exclusionMessage(c.self))
 	for _, o := range c.pendingInOrder() {
 		o.err = c.excludedError()

@@ -34,10 +34,10 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	}
 }
 
-// Both nodes are needed for quorum. The disk of node 2 fails, so node 1 acknowledges writes of the
-// major term that only its own disk has. After a reboot of both nodes, node 2's replica starts
-// first and receives a write that changes nothing and is not acknowledged.
-func TestFailedWriteDuringStartDoesNotOutrankWritesOfTheOnlyGoodDisk(t *testing.T) {
+// Both nodes are needed for quorum. The disk of node 2 fails, so some acknowledged writes are only on
+// the disk of node 1. Both nodes reboot, and the replica of node 2 starts first. It receives a write
+// that changes nothing and is not acknowledged. That write must not make its document win the merge.
+func TestWritesStoredOnOneDiskSurviveFailedWriteAtPeerStartup(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet = true
@@ -63,10 +63,11 @@ func TestFailedWriteDuringStartDoesNotOutrankWritesOfTheOnlyGoodDisk(t *testing.
 	})
 }
 
-// Node 1 makes a change without quorum. The change is repeated and acknowledged in a major term,
-// where it changes nothing. Node 3 has missed all this. After a power failure, its replica starts
-// first and receives a write that changes nothing and is not acknowledged.
-func TestFailedWriteDuringStartDoesNotOutrankRepeatedWrite(t *testing.T) {
+// Node 1 makes a change without quorum. A client repeats the request once there is a majority; it
+// changes nothing but is acknowledged. Node 3 misses all this. After a power failure, its replica
+// starts first, and receives a write that changes nothing and is not acknowledged. That write must not
+// make its document win the merge.
+func TestRepeatedWriteSurvivesFailedWriteAtPeerStartup(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -21,9 +21,9 @@ type effect uint8
 
 const (
 	affectsStatus effect = iota // a majority must apply the write
-	needsStorage                // enough disks must also be up to date, for example with a ticket revocation
+	needsStorage                // it must also be on enough disks, as for a ticket revocation
 	repeatsConfig               // a configuration write that changed nothing; see [Core.stampUnchanged]
-	changesConfig               // the document must also be stamped
+	changesConfig               // a configuration change, which also needs a [stamp]
 )
 
 // write applies a request to the document and publishes the change.
@@ -45,14 +45,14 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		return cib.Result{}, needsStorage, err // all releases remember a failure with Light unset
+		return cib.Result{}, needsStorage, err // needsStorage leaves cachedResult.Light unset, as all releases do
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
 	}
 	held := len(c.grants)
 	revoked := c.trackTickets(old, from, m.Seq)
-	// Give the write a stamp, so that a merge prefers this document. The controllers' own writes
-	// get no stamp, because every new DC repeats them.
+	// Give the write a stamp, so that a merge prefers this document. The controllers' own writes (HeldOnly)
+	// need no such protection, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.stampWrite(from)
 		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
@@ -99,9 +99,9 @@ var statusPath = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^/+(cib/+)?(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)([/\[]|$)`)
 })
 
-// effectOfRepetition classifies a write that changed nothing but must still wait for the disks. The
-// write counts as a repeated configuration change, unless it clearly does not concern the
-// configuration. A dry run and a status write are examples of the latter.
+// effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It
+// assumes that the write repeats a configuration change. The exceptions are dry runs, cib_sync requests
+// and writes that clearly affect only the status section.
 func effectOfRepetition(req *sentRequest) effect {
 	if req.Section == "status" || req.DryRun || req.Op == cib.OpSync || req.XPath != "" && statusPath().MatchString(req.XPath) {
 		return needsStorage
@@ -109,9 +109,9 @@ func effectOfRepetition(req *sentRequest) effect {
 	return repeatsConfig
 }
 
-// checkReadable refuses a write that would produce an unparsable document. The check runs only if
-// the group may include an older release. A member with that release would apply the write, while
-// all other members refuse it.
+// checkReadable refuses a write before it is sent if the resulting document could not be parsed. This
+// is needed only if the group may include an older release. A member with that release would apply the
+// write while the others refuse it, so their documents would diverge.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil

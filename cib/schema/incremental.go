@@ -87,9 +87,8 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// counter returns a function that updates the ID counts for an element. For each ID that the
-// element defines or refers to, the count changes by the argument of counter: +1 for an added
-// element and -1 for a removed one.
+// The counter method returns a callback that adjusts the count of each ID that an element defines or
+// refers to. Pass +1 to get the callback for added elements, and -1 for removed ones.
 func (d *delta) counter(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
 		if isInStatus(above, e) {

@@ -284,8 +284,8 @@ func (u *upgrader210) upgradeProperties() {
 	}
 }
 
-// addMissing adds settings to the first meta_attributes set that has no rule. Only sets without a
-// rule are considered, and a setting that one of them already has is skipped.
+// addMissing adds settings to the first meta_attributes set that has no rule. It skips a setting that
+// any set without a rule already has.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}

@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies map marks the elements that the upgrade added, including the expansions of id-ref
-	// references. At the end of the upgrade, a marked element becomes a reference if another
-	// element has the same ID.
+	// The copies field marks the elements that the upgrade added, including those that replace id-ref
+	// references. At the end of the upgrade, each marked element that shares its ID with another element is
+	// turned into a reference to it.
 	copies  map[*etree.Element]bool
 	changed bool
 }

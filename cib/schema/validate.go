@@ -34,8 +34,8 @@ func (f Fault) String() string {
 	return fmt.Sprintf("element %s (%s): %s", f.Element, f.Path, f.Msg)
 }
 
-// Validate checks a CIB against the schema that it names, and returns nil if it is valid.
-// The argument lines may be nil. A CIB with validate-with="none" is always valid.
+// Validate checks a CIB against the schema that it names, and returns nil if it is valid. The map of
+// line numbers may be nil. A CIB with validate-with="none" is always valid.
 func Validate(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(schemaNames, Latest()))}
 	if root.Tag != "cib" {

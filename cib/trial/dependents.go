@@ -26,12 +26,13 @@ var requiredChildren = map[string][]string{
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependents removes elements from the new document if they depend on something that
-// only the old document has. It returns the IDs of the removed elements.
+// dropDependents removes the elements that depend on something that a rollback has removed. It takes
+// the documents from before and after the rollback, modifies the latter, and returns the IDs of the
+// removed elements.
 //
-// For example, an unconfirmed commit creates a resource. An administrator then moves the
-// resource, which adds a location constraint. The rollback must remove that constraint
-// together with the resource.
+// For example, an unconfirmed commit creates a resource. An administrator then moves the resource,
+// which adds a location constraint. The rollback must remove that constraint together with the
+// resource.
 func dropDependents(root, next *etree.Element) (dropped []string) {
 	had := elementsByID(root)
 	for again := true; again; { // terminates, because every pass but the last removes an element
