@@ -63,19 +63,21 @@ type Request struct {
 	// Started is called for each process that is launched for this request. It is called
 	// right after the launch, before the agent class waits for the process.
 	Started func(Process)
-	// Subreaper, if not nil, makes the agent run below a subreaper. Classes whose agents
-	// cannot start a process of the resource ignore it.
+	// If the Subreaper field is set, the agent runs as the child of a subreaper process. An agent class
+	// ignores this field if its agents cannot start any of the resource's processes.
 	Subreaper *Subreaper
 }
 
-// A Subreaper describes a helper process that runs an agent and adopts the agent's orphans. Unless
-// the agent succeeds, the helper lingers until all of the agent's descendants have exited.
+// A Subreaper describes a helper process that runs an agent and adopts the agent's orphaned descendants. If
+// the agent does not succeed, the helper keeps running until all of those descendants have exited.
 type Subreaper struct {
-	// Mark is a KEY=value entry in the helper's environment, by which a later program finds it.
+	// The Mark field is a KEY=value entry for the helper's environment. A restarted executor finds the
+	// helper by searching for that entry.
 	Mark string
-	// Resource and Action are the helper's arguments.
+	// Resource and Action name the operation that the helper runs. They are passed in its environment.
 	Resource, Action string
-	// Lingers is called with the helper's process if that process outlives the run.
+	// The Lingers callback receives the helper's process if the helper is still running after the agent has
+	// ended.
 	Lingers func(Process)
 }
 
@@ -102,8 +104,8 @@ type Result struct {
 	Started, Ended time.Time
 	// Stuck is set if the agent's process could not be killed and is still running.
 	Stuck bool
-	// Survivors lists the process groups that were still alive if Stuck is set. They may
-	// include groups that the agent's commands have created. Their start times are unknown.
+	// If Stuck is set, Survivors lists the process groups that could not be killed. The list may include
+	// groups that were created by the agent's commands. The entries have no start times.
 	Survivors []Process
 }
 

@@ -14,9 +14,9 @@ import (
 // An Instance describes a resource that may be active on this node.
 type Instance struct {
 	Resource string
-	// Agent and Params are the agent and the parameters with which the resource was started or
-	// found running. A stop must use the same values. Both are zero if the resource is only
-	// suspected to be active.
+	// The Agent and Params fields record how the resource was configured when it was started or found
+	// running. A stop must use the same values. Both are zero if the resource is only suspected to be
+	// active.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
 	// Failed is set if a probe or a stop has failed since the resource was started or
@@ -40,16 +40,18 @@ func (i Instance) Apply(op Op) Op {
 	return op
 }
 
-// Instances records what may be active on a node, by resource name. Unlike the operation
-// history, it cannot be erased by a user. Only a result that shows a resource as stopped
-// removes that resource, and only a probe with [ReleasedParam] disregards it.
+// Instances maps the name of each resource that may be active on a node to its [Instance]. Unlike the
+// operation history, this record cannot be erased by a user. An entry is removed only when a result shows
+// that the resource is stopped. A probe that carries [ReleasedParam] ignores the existing entry.
 type Instances map[string]Instance
 
-// ReleasedParam is the meta-attribute with which the controller marks the probe of a new resource whose name
-// an earlier resource had. The recorded instance belongs to that resource, which the cluster has released.
+// ReleasedParam is a meta-attribute that the controller sets on a probe when a new resource reuses the name
+// of an earlier one. It tells the executor to ignore the instance recorded under that name, because the
+// cluster no longer manages the earlier resource.
 const ReleasedParam = "CRM_meta_released"
 
-// For returns the instance that an operation concerns, or the zero instance.
+// For returns the recorded instance of the operation's resource. It returns the zero instance if there is
+// none, or if the operation is a monitor that carries [ReleasedParam].
 func (m Instances) For(op Op) Instance {
 	if op.Action == "monitor" && op.Params[ReleasedParam] != "" {
 		return Instance{}
@@ -57,8 +59,8 @@ func (m Instances) For(op Op) Instance {
 	return m[op.Resource]
 }
 
-// Observe updates the record with the result of an operation. A start counts as soon as it
-// is pending.
+// Observe updates m with the result of an operation. A resource is recorded as possibly active as soon as
+// its start is pending.
 func (m Instances) Observe(res Result) {
 	op := res.Op
 	done := res.Status == StatusDone
@@ -79,12 +81,14 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// ShowsActive reports whether the resource may be active with the parameters of the operation.
+// ShowsActive reports whether this result means that the resource may be running, and with the same
+// parameters that the operation had.
 func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
 	case "start", "migrate_from":
-		// Other exit codes mean that the agent has rejected the parameters or the node.
+		// Any other exit code means that the agent started nothing, because it found the parameters or this
+		// node unsuitable.
 		return res.Status == StatusPending || res.ExitCode == outcome.OK || res.ExitCode == outcome.GenericError
 	case "reload", "reload-agent":
 		return done && res.ExitCode == outcome.OK
@@ -134,8 +138,8 @@ func (m Instances) List() []Instance {
 	return slices.SortedFunc(maps.Values(m), func(a, b Instance) int { return strings.Compare(a.Resource, b.Resource) })
 }
 
-// Strays returns the sorted names of the resources that may be active, but whose state is not shown
-// by any of the operation results.
+// Strays returns the sorted names of the resources in m whose state is unknown, because none of the given
+// results reveals it.
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
 	for _, r := range results {

@@ -14,6 +14,7 @@ type Standing struct {
 	Slot string
 }
 
-// WrongSlot replaces the name of the SBD disk watcher in the answer to a [Standing] if the watcher reads
-// a different slot. The watcher still needs the reports, but cannot fence the node.
+// WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a different slot than
+// [Standing] names. SBD cannot fence the node in that case, but the controller must still send its health
+// reports.
 const WrongSlot = "wrong-slot"

@@ -48,8 +48,8 @@ type Command struct {
 	Keep int
 	// The Started callback receives the new process before Run waits for the process.
 	Started func(agents.Process)
-	// Subreaper, if not nil, makes the program run below a subreaper. The subreaper measures the
-	// timeout with the runtime clock.
+	// If the Subreaper field is set, the program runs as the child of a subreaper process. The timeout is
+	// then measured with the runtime clock instead of the Runner's clock.
 	Subreaper *agents.Subreaper
 }
 
@@ -68,7 +68,7 @@ type Outcome struct {
 	// Stuck is set if the process or one of its children survived SIGKILL for longer than
 	// [UnkillableAfter].
 	Stuck bool
-	// Survivors lists the process groups that were still alive if Stuck is set.
+	// If Stuck is set, Survivors lists the process groups that could not be killed.
 	Survivors      []agents.Process
 	Stdout, Stderr []byte
 	Started, Ended time.Time
@@ -91,13 +91,14 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 		if out, ok := runBelowSubreaper(ctx, ck, c); ok {
 			return out
 		}
-		// A shortage that prevents a second process must not fail a stop, so run without the subreaper.
+		// The subreaper could not be started, for example for lack of memory. That alone must not make a
+		// stop action fail, so run the program without a subreaper.
 	}
 	return runChild(ctx, ck, c, killTree)
 }
 
-// runChild runs the program as a child of this process. It ends the program by calling kill, which
-// returns the process groups that it has killed.
+// runChild runs the program as a direct child of this process. If the program must be killed, runChild
+// calls the kill argument, which must return the process groups that it killed.
 func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader int) []int) Outcome {
 	out := Outcome{Started: ck.Wall()}
 	if err := ctx.Err(); err != nil {
@@ -144,8 +145,9 @@ type waiter struct {
 	state      *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
-// wait waits for the process to exit and reaps it. If a signal killed the process, wait first
-// kills the rest of its group. A child could otherwise complete a start after the next stop.
+// wait waits for the process to exit and reaps it. If the process died from a signal, the rest of its group
+// is killed first. Otherwise a surviving child could start the service after the cluster has stopped the
+// resource.
 func (w *waiter) wait() {
 	defer close(w.exited)
 	awaitExit(w.p.Pid)
@@ -202,8 +204,8 @@ func (w *waiter) hasExited() bool {
 	return err == nil && info.Signo != 0
 }
 
-// supervise waits for the process, and kills it if the timeout expires or ctx is canceled. A
-// process that has already exited keeps its own outcome, however late that is noticed.
+// supervise waits for the process, and kills it if the timeout expires or ctx is canceled. If the process
+// turns out to have exited already, its real outcome is reported, even after the deadline.
 func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Duration, out *Outcome) {
 	var late <-chan time.Time
 	if timeout > 0 {

@@ -324,7 +324,7 @@ func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	}
 }
 
-func TestOrphanSearchFindsAgentButNotItsDaemon(t *testing.T) {
+func TestSearchForLeftoverAgentsSkipsTheirDaemons(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"
@@ -382,7 +382,8 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// A surviving child of a start could start the service after the next stop.
+// If a child of a killed start action survived, it could start the service after the cluster has stopped
+// the resource.
 func TestFatalSignalKillsTheProcessGroup(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("sleep 30 & echo $!; kill -TERM $$"))
 	child, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))

@@ -15,7 +15,7 @@ import (
 )
 
 // The program timeout(1) runs its command in a new process group.
-func TestKillLeftOverKillsEveryGroupOfTheSession(t *testing.T) {
+func TestAllProcessGroupsOfLeftoverSessionAreKilled(t *testing.T) {
 	agent := osexec.CommandContext(t.Context(), "sh", "-c", `timeout 100 sh -c 'echo $$; exec sleep 100'; :`)
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	out, err := agent.StdoutPipe()

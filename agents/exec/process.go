@@ -93,7 +93,9 @@ func KillLeftOver(p agents.Process) bool {
 		return false
 	}
 	if killedBefore {
-		return true // Waiting again for each unkillable process could delay the caller for minutes.
+		// The process has survived an earlier kill, so do not wait for it again. With many unkillable
+		// processes, the waits could add up to minutes.
+		return true
 	}
 	for {
 		_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(killWait.Milliseconds()))
@@ -103,10 +105,10 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// KillOrphans kills the members of a session whose leader p has exited. The kernel may have
-// reused the session's ID since then, so the environment of a member must contain the marker (a
-// KEY=value entry). KillOrphans waits briefly for the members to exit, and reports whether anything
-// was killed.
+// KillOrphans kills the processes that remain in a session after its leader p has exited. Because the
+// kernel may have reused the session ID, nothing is killed unless at least one member has the given
+// KEY=value entry in its environment. KillOrphans waits briefly for the members to exit, and reports
+// whether anything was killed.
 func KillOrphans(p agents.Process, mark string) bool {
 	if p.PID <= 1 || StartTime(p.PID) != 0 {
 		return false
@@ -192,8 +194,8 @@ func awaitExit(pid int) {
 	}
 }
 
-// GroupSurvives reports whether a member of the process group or session that p leads is still
-// alive after SIGKILL, which usually means that the member is blocked on a device.
+// GroupSurvives reports whether any process in p's process group or session has been sent SIGKILL but is
+// still alive. Such a process is usually blocked on a device.
 func GroupSurvives(p agents.Process) bool { return hasMember(p, isKillPending) }
 
 // hasMember reports whether the process group or session that p leads has a living member that

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Result converts a program's outcome to the result of an action. The exit reason describes the
-// agent by its name and by the argument kind, which is "Resource agent" or "Fence agent". The
-// function in the last argument maps the program's exit code to an OCF code.
+// Result converts a program's outcome to the result of an action. The kind and name arguments describe the
+// agent in the exit reason; kind is "Resource agent" or "Fence agent". The last argument translates the
+// program's exit code to an OCF code.
 func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	r := agents.Result{
 		Exit: agents.GenericError, Status: agents.StatusError,

@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// Agents run commands through timeout(1), which creates a process group, and through "su -c", which
-// creates a session. Such a command must not complete a start after the agent has been killed. The
-// test cancels the run, which kills it as a timeout does, but at a moment that the test can choose.
-func TestKillEndsCommandsOutsideTheProcessGroup(t *testing.T) {
+// An agent's commands can leave its process group: timeout(1) creates a new group, and "su -c" creates a
+// new session. They must still be killed with the agent, or they could go on to start the service. The test
+// uses cancellation instead of a timeout, so that it can choose the moment of the kill.
+func TestKillingAgentAlsoKillsItsCommandsInOtherProcessGroups(t *testing.T) {
 	for name, wrapper := range map[string]string{"same group": "env", "own group": "timeout 300", "own session": "setsid -w"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "pid")
@@ -55,7 +55,7 @@ func pollUntil(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-func TestOnlyTheGroupsOfDescendantsAreKilled(t *testing.T) {
+func TestKillingAgentSparesUnrelatedProcessGroups(t *testing.T) {
 	got := groupsOf(10, map[int]stat{
 		1:  {pgrp: 1, sess: 1},
 		5:  {ppid: 1, pgrp: 5, sess: 5},    // the executor

@@ -20,11 +20,13 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A subreaper can outlive an upgrade, so its name, its variables and killSignal must not change.
+// A subreaper may keep running across an upgrade, and the new release must still be able to find and signal
+// it. Do not change its process name, its environment variables or killSignal.
 const (
 	subreaperName = "quorate-reaper"
-	// These variables name the operation. It must not appear on the command line, where an agent's
-	// "pkill -f" would mistake a resource that is named after its daemon for that daemon.
+	// These environment variables tell a subreaper its resource and action. Command-line arguments would be
+	// unsafe: resources are often named after their daemons, so an agent that runs "pkill -f" on the
+	// daemon's name would also kill the subreaper.
 	resourceVariable, actionVariable = "QUORATE_RESOURCE=", "QUORATE_ACTION="
 	// cancelSignal makes a subreaper cancel its run.
 	cancelSignal = syscall.SIGTERM
@@ -37,12 +39,13 @@ const cancelTimeout = 2 * UnkillableAfter
 
 var errSubreaperLost = errors.New("the process that supervised the program has died or hangs")
 
-// A report is a message from a subreaper. The first report is empty and asks for the [Command]. The
-// second one names the program's process, if it could be started. The last one has the outcome.
+// A report is a message from a subreaper to its caller. The first message is empty and asks for the
+// [Command]. The second identifies the program's process, and is omitted if the program could not be
+// started. The last message contains the outcome.
 type report struct {
 	Program agents.Process
 	Ended   bool
-	Outcome Outcome // without Err, which Errno or Error replaces
+	Outcome Outcome // its Err field is nil; the error is sent in Errno or Error
 	Errno   syscall.Errno
 	Error   string
 	Lingers bool
@@ -53,7 +56,8 @@ type subreaper struct {
 	process agents.Process
 	conn    *os.File
 	reports chan report // closed when the connection ends
-	// mayHaveRun is set once the command is being sent. It may be read after reports is closed.
+	// mayHaveRun is set as soon as the caller begins to send the command to the subreaper. Read it only
+	// after the reports channel has been closed.
 	mayHaveRun bool
 	canceled   bool // the caller has sent cancelSignal
 }
@@ -85,7 +89,7 @@ func runBelowSubreaper(ctx context.Context, ck clock.Clock, c Command) (Outcome,
 		out.Err = errors.New(last.Error)
 	case out.Cancelled && ctx.Err() == nil && s.canceled:
 		out.Cancelled, out.TimedOut = false, true
-	case out.Cancelled && ctx.Err() == nil: // Someone else has sent the signal.
+	case out.Cancelled && ctx.Err() == nil: // Another process has sent cancelSignal to the subreaper.
 		out.Cancelled, out.Signal = false, cancelSignal
 	}
 	if last.Lingers {
@@ -151,8 +155,9 @@ func (s *subreaper) converse(c Command) {
 	}
 }
 
-// await returns the last report and the program's process. The report is empty if the subreaper
-// has died or hangs. The deadline has two stages, so that a pause of the machine cannot exhaust it.
+// await waits for the subreaper's final report, and returns it together with the program's process. The
+// report is empty if the subreaper has died or hangs. An overdue subreaper is first told to cancel the run
+// and is then given more time, so that a pause of the whole machine is not mistaken for a hang.
 func (s *subreaper) await(ctx context.Context, ck clock.Clock, c Command) (last report, program agents.Process) {
 	timer := ck.NewTimer(c.Timeout + UnkillableAfter)
 	defer timer.Stop()

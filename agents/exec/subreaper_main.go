@@ -22,8 +22,9 @@ import (
 // canServe is set if another instance of this program would act as a subreaper.
 var canServe atomic.Bool
 
-// ServeSubreaper does not return if this process was started as a subreaper. A program must call it
-// at the start of main, or [Runner.Run] ignores the Subreaper field of its commands.
+// ServeSubreaper runs the subreaper and exits if this process was started as a subreaper. Otherwise it
+// returns immediately. A program must call it at the start of main, or [Runner.Run] will not use
+// subreapers.
 func ServeSubreaper() {
 	if isSubreaper(os.Args) {
 		syscall.Exit(subreaperMain())
@@ -56,7 +57,8 @@ func subreaperMain() int {
 	}
 	ctx, abandon := context.WithCancel(ctx)
 	go func() {
-		_, _ = conn.Read(make([]byte, 1)) // The caller sends nothing more.
+		// The caller sends no more data, so this read returns only when the connection closes.
+		_, _ = conn.Read(make([]byte, 1))
 		close(s.callerGone)
 		abandon()
 	}()
@@ -69,8 +71,8 @@ func subreaperMain() int {
 	return 0
 }
 
-// lastReport returns the report for an outcome. It sets Lingers unless the program has succeeded,
-// because the processes that a successful program leaves are the service.
+// lastReport returns the final report for an outcome. The Lingers flag is set only if the program did not
+// succeed. After a success, any remaining processes are the service itself and need no tracking.
 func lastReport(o Outcome) report {
 	r := report{Ended: true, Lingers: o.Code != 0 || o.Signal != 0 || o.Err != nil || o.TimedOut || o.Cancelled}
 	if o.Err != nil {
@@ -95,7 +97,8 @@ func (s *supervisor) run(ctx context.Context, c Command) Outcome {
 	c.Started = func(p agents.Process) { started <- p }
 	go func() { done <- runChild(ctx, clock.Runtime(), c, s.killProgram) }()
 	var program agents.Process
-	var exits <-chan os.Signal // nil until the program can be told from the orphans
+	// Reap no orphans until the program's PID is known, so that the program is not reaped by mistake.
+	var exits <-chan os.Signal
 	for {
 		select {
 		case program = <-started:
@@ -111,8 +114,10 @@ func (s *supervisor) run(ctx context.Context, c Command) Outcome {
 	}
 }
 
-// killProgram kills the program. If the caller has crashed, the program was not overdue, and its
-// other sessions may hold a healthy service. They are spared so that a stop can end them cleanly.
+// killProgram kills the program and returns the process groups that it killed. If the reason is a crash of
+// the caller, only the program's own session is killed. In that case the program has not timed out, so it
+// may have started a healthy service in another session. A later stop action can shut that service down
+// cleanly.
 func (s *supervisor) killProgram(leader int) []int {
 	select {
 	case <-s.callerGone:
@@ -122,8 +127,9 @@ func (s *supervisor) killProgram(leader int) []int {
 	}
 }
 
-// linger returns when no descendant is left. After killSignal, it keeps killing its children, whose
-// own children it then adopts. Only this goroutine reaps them, so their PIDs cannot be reused.
+// linger waits until all descendants have exited. Once killSignal arrives, it kills this process's children
+// repeatedly, because the children of each killed process are adopted in turn. The kills cannot hit a
+// reused PID, because only this goroutine reaps the children.
 func (s *supervisor) linger() {
 	var again <-chan time.Time
 	for pause := minBackoff; reapChildren(); {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Resources are often named after their daemons, and many agents look for a daemon by its command line.
+// Many agents find their daemon by searching command lines for its name. A resource often has that same
+// name, so the resource name must not appear on the subreaper's command line.
 func TestAgentDoesNotMistakeItsSubreaperForTheService(t *testing.T) {
 	if _, err := osexec.LookPath("pgrep"); err != nil {
 		t.Skip("pgrep is not available")
@@ -25,7 +26,7 @@ func TestAgentDoesNotMistakeItsSubreaperForTheService(t *testing.T) {
 	}
 }
 
-func TestLingeringSubreaperIsFoundWithItsOperation(t *testing.T) {
+func TestSearchForSubreapersReturnsTheirResourceAndAction(t *testing.T) {
 	c := belowSubreaper(script("sleep 60 & exit 1"))
 	c.Subreaper.Mark = "TEST=" + strconv.Itoa(os.Getpid())
 	c.Subreaper.Lingers = func(p agents.Process) { t.Cleanup(func() { KillDescendants(p) }) }

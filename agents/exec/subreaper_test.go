@@ -40,7 +40,7 @@ func TestSubreaperDoesNotChangeTheResult(t *testing.T) {
 		"inheritance": script("env; umask; ulimit -n; ls /proc/$$/fd; grep '^SigIgn' /proc/$$/status"),
 		"missing":     {Path: "/nonexistent"},
 		"timeout":     slow,
-		// The loop would not end if the orphan stayed a zombie.
+		// This script waits for an orphan's PID to disappear, so it ends only if the orphan is reaped.
 		"orphan": script(`pid=$(sleep 0.1 >/dev/null & echo $!); [ -z "$WAIT" ] || while kill -0 $pid 2>/dev/null; do sleep 0.01; done`),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,7 +50,9 @@ func TestSubreaperDoesNotChangeTheResult(t *testing.T) {
 				return r
 			}
 			want := result(c)
-			if name == "orphan" { // The first process of a container may not reap orphans.
+			// Wait for the orphan only below the subreaper. Without a subreaper, PID 1 adopts the orphan,
+			// and in a container PID 1 may never reap it.
+			if name == "orphan" {
 				c.Env = append(c.Env, "WAIT=1")
 			}
 			if diff := cmp.Diff(want, result(belowSubreaper(c)), cmp.Transformer("text", func(b []byte) string { return string(b) })); diff != "" {
@@ -60,7 +62,7 @@ func TestSubreaperDoesNotChangeTheResult(t *testing.T) {
 	}
 }
 
-func TestRunBelowSubreaperCanBeCanceled(t *testing.T) {
+func TestProgramUnderSubreaperCanBeCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	c := belowSubreaper(script("sleep 1000"))

@@ -15,7 +15,8 @@ import (
 // have created. For example, timeout(1) creates a process group, and "su -c" creates a session. It
 // returns the groups that it killed. The caller must know that the PID has not been reused.
 func killTree(leader int) []int {
-	// The search comes first, because a process loses its link to the leader when its parent dies.
+	// Find all groups before killing any. Once a process's parent has died, the process can no longer be
+	// traced back to the leader.
 	return killGroups(groupsOf(leader, readProcesses()))
 }
 
@@ -39,9 +40,9 @@ func killGroups(groups []int) (killed []int) {
 	return killed
 }
 
-// groupsOf returns the process groups in the leader's session and in the sessions that descend from
-// it, starting with the leader's own group. Only descendants of the leader can be in those sessions.
-// A daemon is not found if it has its own session and its parent has exited.
+// groupsOf returns the process groups that belong to the leader and its descendants, starting with the
+// leader's own group. It searches the leader's session and, recursively, the sessions that its members have
+// created. It does not find a daemon that has its own session and whose parent has exited.
 func groupsOf(leader int, processes map[int]stat) []int {
 	groups, sessions := []int{leader}, map[int]bool{leader: true}
 	for before := 0; len(sessions) > before; {

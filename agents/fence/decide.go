@@ -129,9 +129,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the configured timeout of an action on this device. If none is configured, it
-// returns the default timeout def. The "off" action may run in place of a reboot, so the default
-// for a reboot is at least the timeout of "off".
+// Timeout returns the configured timeout of an action on this device, or def if none is configured. A
+// reboot without a configured timeout gets the larger of def and the "off" timeout, because the "off"
+// action may run in place of the reboot.
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d

@@ -165,8 +165,8 @@ func TestHostListIsParsedIntoNodeNames(t *testing.T) {
 	}
 }
 
-// An agent that does not support reboot gets an off action instead, so reboot must allow
-// the time configured for off.
+// If an agent does not support "reboot", the cluster runs "off" instead. The default timeout of "reboot"
+// must therefore be at least the timeout that is configured for "off".
 func TestRebootTimeoutDefaultsToPowerOffTimeout(t *testing.T) {
 	for want, params := range map[time.Duration]map[string]string{
 		time.Minute:      {},
@@ -184,7 +184,7 @@ func TestRebootTimeoutDefaultsToPowerOffTimeout(t *testing.T) {
 	}
 }
 
-func TestRetryNeedsAttemptsAndTimeLeft(t *testing.T) {
+func TestActionIsRetriedOnlyIfAttemptsAndTimeRemain(t *testing.T) {
 	failed := agents.Result{Exit: agents.GenericError}
 	for _, c := range []struct {
 		name  string
@@ -242,7 +242,7 @@ func TestFenceAgentMetadataIsFetchedOnlyOnce(t *testing.T) {
 
 // On an overloaded machine, an agent's metadata action may fail even though fencing still
 // works.
-func TestAgentWithoutMetadataGetsBothPlugAndPort(t *testing.T) {
+func TestAgentWithoutMetadataReceivesPlugAndPortParameters(t *testing.T) {
 	c, log := installAgent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {

@@ -113,9 +113,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	params, left := passableParams(params)
 	req.Params = params
 	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Fail the action, because some parameters cannot be passed to the agent. Monitors and
-		// stops run without those parameters instead. That is safe, because the resource cannot
-		// have started with this configuration.
+		// Some parameters cannot be passed to the agent, so the action fails. Monitor and stop actions are
+		// exempt and run without those parameters. That is safe, because the resource cannot have started
+		// with this configuration.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}

@@ -83,7 +83,7 @@ X=y
 	}
 }
 
-func TestOCFRootPointsToAgentsShellLibrary(t *testing.T) {
+func TestOCFRootIsDirectoryThatContainsShellLibrary(t *testing.T) {
 	own, bare := t.TempDir(), t.TempDir()
 	if err := os.MkdirAll(filepath.Join(own, "lib/heartbeat"), 0o755); err != nil {
 		t.Fatal(err)
@@ -313,7 +313,7 @@ func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
 	}
 }
 
-func TestAgentSearchPath(t *testing.T) {
+func TestAgentSearchPathDependsOnRootAndOverride(t *testing.T) {
 	for _, c := range []struct{ root, path, want string }{
 		{"", "", "/usr/lib/ocf/resource.d /usr/lib/quorate/ocf"},
 		{"", "/a:/b:c", "/a /b /usr/lib/quorate/ocf"},

@@ -81,8 +81,8 @@ func read(dir, resource, name string) (string, error) {
 		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
-	// [Folder.Set] may be replacing the secret. In this order of reading, one of the three checksums
-	// belongs to the value.
+	// [Folder.Set] may be replacing the secret right now. The checksums are therefore read both before and
+	// after the value, in an order that guarantees that one of them matches.
 	before, _ := readFile(path + ".sign")
 	text, err := readFile(path)
 	if err != nil {

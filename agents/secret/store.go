@@ -53,7 +53,8 @@ func (d Folder) Set(k Key, value string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	// An agent may start at any time, so a checksum of the stored value must always exist.
+	// An agent may read the secret at any moment. Write the files in this order, so that the stored value
+	// always has a matching checksum.
 	sum := []byte(sumOf(value) + "\n")
 	for _, f := range []struct {
 		path string

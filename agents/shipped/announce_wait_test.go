@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAwaitReadableEndsAtTheDeadline(t *testing.T) {
+func TestWaitingForReadableDescriptorEndsAtDeadline(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

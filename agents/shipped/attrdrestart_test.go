@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// attrd_updater exits with 102 while cibd restarts. A failed stop would get the node fenced.
-func TestAgentsOutlastARestartOfTheCIBDaemon(t *testing.T) {
+// While the CIB daemon restarts, attrd_updater exits with code 102. The agents must retry instead of
+// failing, because a failed stop would get the node fenced.
+func TestAgentActionsSucceedWhileCIBDaemonRestarts(t *testing.T) {
 	for _, agent := range []string{"attribute", "SysInfo"} {
 		t.Run(agent, func(t *testing.T) {
 			dir := fakeTools(t)

@@ -56,8 +56,9 @@ func (c *Call) parseFilesystem() (filesystem, error) {
 	return f, nil
 }
 
-// failFilesystem returns the exit code for an error of parseFilesystem. No start action can have
-// mounted anything with invalid parameters, but a failed lookup does not show that.
+// failFilesystem returns the exit code for an error from parseFilesystem. If the parameters are invalid,
+// the resource cannot have been mounted, so it counts as stopped. If the mount point could not be looked
+// up, the resource may still be mounted, so every action fails.
 func (c *Call) failFilesystem(err error) agents.ExitCode {
 	if errors.Is(err, errLookup) {
 		return c.fail(agents.GenericError, "%v", err)
@@ -174,7 +175,8 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	if out, err := runCommand(ctx, "mount", f.mountArgs()...); err != nil {
 		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
 	}
-	if list, err := readMounts(); err == nil { // Otherwise the next monitor claims the disk.
+	// If the mount table cannot be read now, the next monitor claims the disk.
+	if list, err := readMounts(); err == nil {
 		c.claimDisk(f, list)
 	}
 	return agents.OK

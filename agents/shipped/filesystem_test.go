@@ -173,7 +173,7 @@ func TestFilesystemRefusesToHideExistingSubmount(t *testing.T) {
 	r.want("start", agents.GenericError)
 }
 
-func TestBindMountsOfAFilesystemAreFound(t *testing.T) {
+func TestBindMountsOfFilesystemAreFound(t *testing.T) {
 	infos, err := mountinfo.GetMountsFromReader(strings.NewReader(`21 1 8:1 / / rw - ext4 /dev/sda1 rw
 30 21 8:1 / /early rw - ext4 /dev/sda1 rw
 31 21 8:2 / /data rw - ext4 /dev/sdb1 rw
@@ -275,7 +275,7 @@ func TestFilesystemStopSparesProcessesInOtherNamespaces(t *testing.T) {
 	_ = other.Wait()
 }
 
-func TestFilesystemMonitorFailsOnAReadOnlyMount(t *testing.T) {
+func TestFilesystemMonitorFailsIfMountIsReadOnly(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -11,12 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// With shared mounts, a file system that is mounted below the source of a bind mount also appears below
-// the bind mount. Unmounting that copy would unmount the original too.
+// With shared mount propagation, a file system that is mounted below the source of a bind mount also
+// appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the mounts on top of a bind mount that were made there, in unmount order. Their
-// unmount has to propagate, or their copies below the source would keep their disks in use. The second
-// result reports whether the bind mount also holds copies of other mounts.
+// ownSubmounts returns the submounts of a bind mount that are not copies propagated from elsewhere, in
+// unmount order. These submounts have copies of their own below the bind mount's source. They must be
+// unmounted with propagation enabled, or those copies would keep the disks in use. The second result
+// reports whether the bind mount also has submounts that are copies.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {
@@ -32,7 +33,8 @@ func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	return own, len(own) < len(above)
 }
 
-// isCopy reports whether an older mount attaches the same files to the same directory of the same file system.
+// isCopy reports whether m was propagated from another mount. That is assumed if an older mount has the
+// same content and is attached to the same directory of the same parent file system.
 func isCopy(list []mount, m mount) bool {
 	place := func(m mount) string {
 		parent := mountByID(list, m.parent)
@@ -43,11 +45,11 @@ func isCopy(list []mount, m mount) bool {
 	})
 }
 
-// isolate keeps the unmount of a bind mount's submounts from propagating to its source.
+// isolate makes a bind mount private, so that unmounting its submounts does not affect its source.
 //
-// That unmount then no longer reaches other mount namespaces either, such as those of systemd services.
-// The submounts would stay there, and the kernel would not unmount the bind mount under them. They are
-// therefore detached in each namespace that the unmount of the bind mount will reach.
+// As a side effect, those unmounts no longer propagate to other mount namespaces, such as those of systemd
+// services. The submounts would remain there and keep the bind mount from being unmounted. So isolate first
+// detaches them in every namespace to which the bind mount's own unmount will propagate.
 func (c *Call) isolate(bind mount) error {
 	for _, v := range otherMountViews() {
 		m, mounted := mountAt(v.mounts, bind.dir)
@@ -55,7 +57,8 @@ func (c *Call) isolate(bind mount) error {
 			continue
 		}
 		err := v.enter(func() error { return unmountAbove(v.mounts, m, unix.MNT_DETACH) })
-		if err != nil { // The stop of the resource that owns the disk deals with what is left.
+		// Only log the error. Any remaining submount is handled when the resource that owns its disk stops.
+		if err != nil {
 			c.log("cannot unmount %s in the namespace of process %s: %v", m.dir, filepath.Base(v.proc), err)
 		}
 	}

@@ -13,10 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A file system outlives its mount point if a bind mount, an open file or another mount namespace still
-// holds it. The mount table then no longer shows whose disk it is. A resource therefore claims its disk
-// in a state file, and keeps the claim until it has seen the disk released. Without a claim, the other
-// mounts of the disk belong to someone else.
+// A file system can stay active after it is unmounted from its mount point, because a bind mount, an open
+// file or another mount namespace still uses it. The mount table then no longer shows which resource the
+// disk belongs to. A resource therefore records its disk in a state file. That record is called a claim,
+// and it is kept until the disk is known to be released. If a resource has no claim, any other mounts of
+// the disk are assumed to belong to someone else.
 
 // claimSuffix is the suffix of the state file that holds the claim.
 const claimSuffix = "disk"
@@ -33,13 +34,14 @@ func (f filesystem) configuredDisk() *disk {
 	return nil
 }
 
-// claimPrefix returns the beginning of a claim. It keeps the claim from applying to other parameters,
-// or to another disk that has been given the same name.
+// claimPrefix returns the first lines of the claim file: the device number and the configured directory.
+// They invalidate the claim if the parameters change or if the device name comes to refer to another disk.
 func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
 
-// claimDisk claims the disk if it is mounted at the mount point, and no older mount shows the same files.
+// claimDisk records in a state file that the disk belongs to this resource. It does so only if the disk is
+// mounted at the resource's mount point, and no older mount exposes any of the same files.
 func (c *Call) claimDisk(f filesystem, list []mount) {
 	d := f.configuredDisk()
 	m, mounted := mountAt(list, f.dir)
@@ -70,19 +72,20 @@ func (c *Call) claimedDisk(f filesystem) *disk {
 	return d
 }
 
-// dropClaim ends the claim of a resource whose disk has been released.
+// dropClaim deletes the state file that records the resource's disk. It is called once the disk is
+// released.
 func (c *Call) dropClaim() {
 	if err := os.Remove(c.stateFile(claimSuffix)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		c.log("cannot remove the state file: %v", err)
 	}
 }
 
-// isClaimed reports whether m shows files that the resource has claimed.
+// isClaimed reports whether m is a mount of the part of the disk that the resource has claimed.
 func (d *disk) isClaimed(m mount) bool {
 	return d.root != "" && d.isSourceOf(m) && isUnder(m.root, d.root)
 }
 
-// claimedMounts returns the mounts of the claimed files and those on top of them, in unmount order.
+// claimedMounts returns all mounts of the claimed part of the disk, with their submounts, in unmount order.
 func (d *disk) claimedMounts(list []mount) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {
@@ -93,7 +96,7 @@ func (d *disk) claimedMounts(list []mount) []mount {
 	return found
 }
 
-// isHeld reports whether a claimed disk has yet to be released.
+// isHeld reports whether the disk that the resource has claimed is still in use on this node.
 func (d *disk) isHeld(list []mount) bool {
 	if slices.ContainsFunc(list, d.isSourceOf) {
 		return len(d.claimedMounts(list)) > 0

@@ -15,19 +15,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An unmount does not reach the private copies of a mount that containers and other mount namespaces
-// hold. Such a copy keeps the file system active, so another node must not mount the disk yet.
+// Containers and other mount namespaces can have private copies of a mount, and unmounting the original
+// does not remove them. While such a copy exists, the file system is active, and no other node may mount
+// the disk.
 
 // A disk is the block device of a file system that is being stopped.
 type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
 	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has the disk mounted or claimed. Otherwise something else, such
-	// as a volume group, may be what keeps the device busy.
+	// wasMounted is set if the resource has mounted or claimed the disk. Only then does a busy device count
+	// against the stop, because otherwise something unrelated, such as a volume group, may be using the
+	// device.
 	wasMounted bool
-	// refusing lists the mount namespaces in which the latest release found the disk's mount locked.
-	// The field stuck lists those of them in which the release before had found the same.
+	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the
+	// mount was locked. The stuck field lists those in which the last two attempts both failed for that
+	// reason.
 	refusing, stuck []string
 }
 
@@ -40,7 +43,7 @@ func (c *Call) findDisk(f filesystem, list []mount) *disk {
 	m, mounted := mountAt(list, f.dir)
 	if d := c.claimedDisk(f); d != nil {
 		if mounted && d.isSourceOf(m) {
-			d.device = m.device // For Btrfs, this is not the number of the disk.
+			d.device = m.device // For Btrfs, the mount table's device number differs from that of the disk.
 		}
 		return d
 	}
@@ -59,14 +62,15 @@ func blockDevice(file string) string {
 	return fmt.Sprintf("%d:%d", unix.Major(st.Rdev), unix.Minor(st.Rdev))
 }
 
-// isSourceOf reports whether m is a mount of the disk. Btrfs does not show the number of its disk.
+// isSourceOf reports whether m is a mount of the disk. A Btrfs mount is matched by its source device,
+// because the mount table does not give the disk's device number for Btrfs.
 func (d *disk) isSourceOf(m mount) bool {
 	return m.device == d.device || m.fstype == "btrfs" && blockDevice(m.source) == d.device
 }
 
-// release unmounts the disk in all other mount namespaces. It returns why the disk is still mounted,
-// or "" if it is not. It does nothing while this namespace has another mount of the disk, such as
-// another Btrfs subvolume, because that mount does not belong to the resource.
+// release unmounts the disk in all other mount namespaces. It returns the reason why the disk is still
+// mounted, or "" on success. It does nothing if the disk is still mounted elsewhere in this namespace, for
+// example as another Btrfs subvolume, because such a mount does not belong to the resource.
 func (d *disk) release() (why string, err error) {
 	list, err := readMounts()
 	if err != nil || slices.ContainsFunc(list, d.isSourceOf) {
@@ -84,7 +88,8 @@ func (d *disk) release() (why string, err error) {
 			}
 		}
 	}
-	// The first refusal may only mean that the mount has just disappeared.
+	// A namespace counts as stuck only after two consecutive failures, because the kernel returns the same
+	// error for a mount that has just disappeared.
 	d.stuck = slices.DeleteFunc(d.refusing, func(ns string) bool { return !slices.Contains(refusing, ns) })
 	d.refusing = refusing
 	if why == "" && d.wasMounted && errors.Is(d.tryExclusiveOpen(), unix.EBUSY) {
@@ -126,8 +131,9 @@ func (d *disk) unmountIn(v mountView) error {
 }
 
 // users returns the processes that use a file on the disk, in any mount namespace and under any path. It
-// also returns the processes of the stuck namespaces. The kernel locks the mounts that a user namespace
-// has inherited, so they end only with the last process.
+// also returns all processes in the namespaces where the disk's mount is locked. The kernel locks the
+// mounts that a user namespace inherits, and the only way to remove them is to end every process in the
+// namespace.
 func (d *disk) users() []int {
 	mounts := map[int]bool{}
 	for _, v := range otherMountViews() {

@@ -39,8 +39,9 @@ func startWriter(t *testing.T, path string) {
 	t.Cleanup(func() { _ = cmd.Wait() })
 }
 
-// Each case removes the mount point of a running resource, but keeps its file system active. Another
-// node would corrupt the disk if it mounted it.
+// In each case, a running resource is unmounted from its mount point while something else keeps the file
+// system active. The resource must not count as stopped, because mounting the disk on another node would
+// corrupt it.
 func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -75,7 +76,8 @@ func TestFilesystemIsActiveUntilItsDiskIsReleased(t *testing.T) {
 	}
 }
 
-// A stop is repeated if the executor restarts, and an administrator may repeat a failed one.
+// A stop can run twice, because the executor restarted or an administrator retried it. The second stop must
+// still notice that the disk is in use.
 func TestRepeatedFilesystemStopFailsWhileTheDiskIsInUse(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -88,7 +90,7 @@ func TestRepeatedFilesystemStopFailsWhileTheDiskIsInUse(t *testing.T) {
 	r.want("stop", agents.GenericError)
 }
 
-func TestFilesystemLeavesADiskThatItHasNotMounted(t *testing.T) {
+func TestFilesystemAgentIgnoresDiskMountedBySomeoneElse(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -114,7 +116,7 @@ func TestFilesystemLeavesADiskThatItHasNotMounted(t *testing.T) {
 }
 
 // A systemd service with PrivateTmp=yes has a mount namespace like this one.
-func TestFilesystemStopEndsAServiceThatOnlyMapsAFile(t *testing.T) {
+func TestFilesystemStopKillsServiceWithMemoryMappedFile(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

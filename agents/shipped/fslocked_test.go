@@ -15,7 +15,7 @@ import (
 // a namespace, so not even root can unmount them.
 const enterSandbox = "exec unshare --user --map-root-user --mount sh -c 'echo; exec sleep 60'"
 
-func TestFilesystemStopEndsASandboxThatLocksTheDisk(t *testing.T) {
+func TestFilesystemStopKillsSandboxThatKeepsDiskMounted(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -47,7 +47,8 @@ func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// checkReleased returns the monitor's result for a file system that is gone from its mount point.
+// checkReleased returns the monitor's exit code when the file system is not mounted at its mount point. The
+// result is an error if the resource's disk is still in use on this node, and "not running" otherwise.
 func (c *Call) checkReleased(f filesystem, list []mount) agents.ExitCode {
 	d := c.claimedDisk(f)
 	if d == nil {

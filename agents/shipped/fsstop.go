@@ -47,7 +47,7 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	c.claimDisk(f, list) // for the repetition of this stop
+	c.claimDisk(f, list) // so that a retry of this stop can still find the disk
 	d := c.findDisk(f, list)
 	began, stopTimeout := time.Now(), c.stopTimeout()
 	for {
@@ -76,8 +76,9 @@ type busyMount struct {
 	users        func() []int
 }
 
-// unmountEverywhere unmounts the file system in this mount namespace, and then its disk in the others.
-// The disk may be nil. The result is nil if nothing is left.
+// unmountEverywhere unmounts the file system in this mount namespace, and then unmounts its disk in all
+// other namespaces. The argument d is nil if there is no disk. The result is the first mount that is still
+// busy, or nil if everything was unmounted.
 func (c *Call) unmountEverywhere(ctx context.Context, f filesystem, d *disk) (*busyMount, error) {
 	busy, err := c.unmountAll(ctx, f)
 	if busy != nil || err != nil || d == nil {

@@ -120,7 +120,7 @@ func TestFilesystemStopReleasesTheDiskInOtherNamespaces(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopDoesNotPropagateFromAnotherNamespace(t *testing.T) {
+func TestUnmountInAnotherNamespaceDoesNotPropagateToHost(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -148,7 +148,7 @@ func TestFilesystemStopFailsWhileAnotherNamespaceUsesTheDisk(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopLeavesADiskThatHasAnOlderMount(t *testing.T) {
+func TestFilesystemStopKeepsOlderMountOfSameDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -166,7 +166,7 @@ func TestFilesystemStopLeavesADiskThatHasAnOlderMount(t *testing.T) {
 	first.want("stop", agents.OK)
 }
 
-func TestBindMountStopSparesTheMountsBelowItsSource(t *testing.T) {
+func TestStoppingBindMountKeepsSubmountsOfItsSource(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

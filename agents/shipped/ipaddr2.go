@@ -366,9 +366,10 @@ func (c *Call) removeAddress(a address, index int) error {
 	return nil
 }
 
-// promoteSecondaries keeps the kernel from deleting the other IPv4 addresses of a network together
-// with the first one. The setting is not restored, because a concurrent stop may rely on it. An
-// error is only logged, because a failed stop would get the node fenced.
+// promoteSecondaries enables the interface's promote_secondaries setting. Without it, deleting the primary
+// IPv4 address of a subnet also deletes the other addresses in that subnet. The old setting is not
+// restored, because a concurrent stop may rely on the new one. An error is only logged, because a failed
+// stop would get the node fenced.
 func (c *Call) promoteSecondaries(nic string) {
 	file := filepath.Join("/proc/sys/net/ipv4/conf", nic, "promote_secondaries")
 	if readText(file) == "1" {

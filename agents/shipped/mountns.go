@@ -47,7 +47,7 @@ func otherMountViews() []mountView {
 		if err != nil || ns == own || seen[[2]string{ns, root}] {
 			continue
 		}
-		if list, err := readMountsOf(proc); err == nil { // Otherwise the process has exited.
+		if list, err := readMountsOf(proc); err == nil { // An error means that the process has exited.
 			seen[[2]string{ns, root}] = true
 			views = append(views, mountView{proc: proc, ns: ns, mounts: list})
 		}
@@ -71,8 +71,8 @@ func (v mountView) enter(f func() error) error {
 	go func() {
 		runtime.LockOSThread()
 		if unix.Gettid() == os.Getpid() {
-			// The main thread determines what /proc/self shows. While it is locked here, another
-			// goroutine gets another thread.
+			// The main thread must not change its namespace, because /proc/self describes that thread. Keep
+			// it locked and try again, which forces the new goroutine onto another thread.
 			defer runtime.UnlockOSThread()
 			done <- v.enter(f)
 			return
@@ -111,12 +111,12 @@ func (v mountView) moveThread() error {
 	return nil
 }
 
-// unmountAbove unmounts everything on top of m in the calling thread's namespace, whose mount table is
-// given. It first makes those mounts private, because they may be shared with mounts that the unmount
-// must not reach, such as the host's /dev.
+// unmountAbove unmounts all submounts of m in the calling thread's namespace. The list argument is that
+// namespace's mount table. The submounts are made private first, so that the unmounts cannot propagate to
+// unrelated mounts such as the host's /dev.
 func unmountAbove(list []mount, m mount, flags int) error {
 	for _, child := range slices.Backward(list) {
-		if child.parent == m.id && child.dir == m.dir { // m cannot be reached until this mount is gone
+		if child.parent == m.id && child.dir == m.dir { // This child covers m, so it must be unmounted first.
 			if err := unmountTree(list, child, flags); err != nil {
 				return err
 			}
@@ -149,8 +149,8 @@ func unmountTree(list []mount, m mount, flags int) error {
 	return nil
 }
 
-// isHidden reports whether the path of m is known to lead to another mount. A failed file system may
-// not answer, and kernels before 5.8 do not tell.
+// isHidden reports whether another mount covers the mount point of m. It returns false if that cannot be
+// determined, as may happen with a failed file system or on kernels before 5.8.
 func isHidden(m mount) bool {
 	const flags = unix.AT_STATX_DONT_SYNC | unix.AT_NO_AUTOMOUNT | unix.AT_SYMLINK_NOFOLLOW
 	var st unix.Statx_t

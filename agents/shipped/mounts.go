@@ -95,7 +95,8 @@ func mountsUnder(list []mount, dir string) []mount {
 func mountsOn(list []mount, dir string) []mount {
 	under := mountsUnder(list, dir)
 	found := map[int]bool{}
-	for before := -1; len(found) > before; { // A moved mount can be older than its parent.
+	// Repeat until nothing new is found, because a mount that was moved can be listed before its parent.
+	for before := -1; len(found) > before; {
 		before = len(found)
 		for _, m := range under {
 			if m.dir == dir || found[m.parent] {
@@ -125,8 +126,9 @@ func mountsAbove(list []mount, m mount) []mount {
 	return found
 }
 
-// holdsDisk reports whether the file system keeps a disk open. The device file of a disconnected
-// disk is gone, but the mount table still shows the disk's major number. Btrfs always shows 0.
+// holdsDisk reports whether the mounted file system is on a disk. It checks the major number first, because
+// a disconnected disk no longer has a device file. Btrfs always has the major number 0, so the device file
+// is checked as well.
 func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m.isOnBlockDevice() }
 
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped

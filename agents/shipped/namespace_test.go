@@ -294,8 +294,8 @@ func listenOnPeer(t *testing.T, proto uint16) int {
 	return fd
 }
 
-// receive reads one packet. The kernel does not restart a read on a socket with a timeout
-// after a signal, such as the SIGCHLD of an agent or the Go runtime's SIGURG.
+// receive reads one packet, and retries if a signal such as SIGCHLD or the Go runtime's SIGURG interrupts
+// the read. The kernel does not restart the read itself, because the socket has a timeout.
 func receive(fd int, buf []byte) (int, error) {
 	for {
 		n, _, err := unix.Recvfrom(fd, buf, 0)

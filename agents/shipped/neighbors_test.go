@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// The cluster stops a resource after a failed start. A file system that was never mounted has
-// nothing to unmount, so its stop must leave the other resource alone.
-func TestStopOfAnUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
+// The outer file system fails to start, because the inner one is already mounted below its mount point. The
+// cluster then stops the outer resource, and that stop must not unmount the inner file system.
+func TestStoppingUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -34,9 +34,9 @@ func TestStopOfAnUnmountedFilesystemKeepsMountsBelowIt(t *testing.T) {
 	inner.want("monitor", agents.OK)
 }
 
-// A file system that has failed returns an error for its own mount point. It is still mounted, so
-// the stop must unmount it or fail, also if the configured path has a symbolic link.
-func TestStopUnmountsAFailedFilesystemBehindASymbolicLink(t *testing.T) {
+// A failed file system returns an error for any access to its mount point, but it is still mounted. The
+// stop must find and unmount it, even if the configured path contains a symbolic link.
+func TestStopUnmountsFailedFilesystemBehindSymlink(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -53,8 +53,9 @@ func TestStopUnmountsAFailedFilesystemBehindASymbolicLink(t *testing.T) {
 	}
 }
 
-// A path through a failed file system may contain a symbolic link to any mount point.
-func TestFilesystemWithAnUnreadablePathIsNotReportedAsStopped(t *testing.T) {
+// If the configured path leads through a failed file system, it cannot be resolved. It could contain a
+// symbolic link to any mount point, so the agent cannot tell whether the resource is mounted.
+func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -66,8 +67,8 @@ func TestFilesystemWithAnUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 	}
 }
 
-// A stop uncovers a mount that its own file system was hiding, and leaves that mount alone.
-func TestFilesystemStopKeepsAHiddenMount(t *testing.T) {
+// The resource's file system hides an older mount. The stop must not unmount that older mount too.
+func TestFilesystemStopKeepsMountHiddenBeneathIt(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -89,9 +90,9 @@ func TestFilesystemStopKeepsAHiddenMount(t *testing.T) {
 	}
 }
 
-// The device file of a disk disappears when the disk is disconnected. A bind mount would still keep
-// the file system mounted.
-func TestFilesystemStopUnmountsBindMountsWithoutTheDeviceFile(t *testing.T) {
+// The device file of a disk disappears when the disk is disconnected. The stop must still unmount the
+// disk's bind mounts, because they would keep the file system active.
+func TestFilesystemStopUnmountsBindMountsEvenIfDeviceFileIsGone(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -138,7 +139,7 @@ func isMounted(t *testing.T, dir string) bool {
 
 // Linux deletes the secondary addresses of a network together with the primary one, unless
 // promote_secondaries is set.
-func TestStopOfAnAddressKeepsOtherAddressesOfItsNetwork(t *testing.T) {
+func TestStoppingIPAddressKeepsOtherAddressesInSubnet(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

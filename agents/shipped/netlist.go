@@ -13,9 +13,9 @@ import (
 // An interrupted listing is attempted up to listAttempts times, with a pause of listPause in between.
 const listAttempts, listPause = 2000, 5 * time.Millisecond
 
-// listComplete calls a netlink listing function until the listing is complete. The kernel marks a
-// listing as interrupted if any entry changes meanwhile, for example because another resource starts.
-// Such a listing may lack entries, so it cannot show that an address is absent.
+// listComplete calls a netlink listing function, and retries if the kernel marks the listing as
+// interrupted. That happens if any entry changes during the call, for example because another resource
+// starts. An interrupted listing may lack entries, so it does not prove that an address is absent.
 func listComplete[T any](list func(netlink.Link, int) ([]T, error), link netlink.Link, family int) ([]T, error) {
 	for attempt := 1; ; attempt++ {
 		entries, err := list(link, family)

@@ -12,7 +12,7 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-func TestOnlyInterruptedListingsAreRepeated(t *testing.T) {
+func TestNetlinkListingIsRetriedOnlyIfInterrupted(t *testing.T) {
 	for _, last := range []error{nil, syscall.EPERM} {
 		calls := 0
 		got, err := listComplete(func(netlink.Link, int) ([]int, error) {

@@ -100,8 +100,8 @@ const (
 	reconnectEvery   = 250 * time.Millisecond
 )
 
-// attrdUpdater runs attrd_updater and returns its output. If the CIB daemon is restarting, it waits for
-// up to half of the action's timeout, because the resource itself has not failed.
+// attrdUpdater runs attrd_updater and returns its output. If the CIB daemon is unreachable, it retries for
+// up to half of the action's timeout, so that a restart of that daemon does not make the resource fail.
 func (c *Call) attrdUpdater(ctx context.Context, args ...string) (string, error) {
 	ms, _ := c.intParam("CRM_meta_timeout", 0)
 	for began := time.Now(); ; {

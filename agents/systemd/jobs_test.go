@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// waitingSystemd has a unit whose start job waits for a slow dependency. As in systemd, the unit is
-// inactive meanwhile, the job outlives the client that queued it, and a stop job replaces it.
+// waitingSystemd is a fake systemd whose unit has a start job that is waiting for a slow dependency. As in
+// real systemd, the unit stays inactive during the wait. The job stays queued even if its client gives up,
+// until a stop job replaces it.
 type waitingSystemd struct {
 	*fake
 	startQueued bool
@@ -39,7 +40,7 @@ func (m *waitingSystemd) unit(ctx context.Context, name string) (unit, error) {
 	return u, err
 }
 
-func TestUnitWithAQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
+func TestUnitWithQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
 	for _, tc := range []struct {
 		name, action string
 		lostStops    int
@@ -68,7 +69,7 @@ func TestUnitWithAQueuedStartJobIsNotReportedAsStopped(t *testing.T) {
 }
 
 // A unit keeps its processes when its file is removed or becomes invalid and systemd is reloaded.
-func TestStopWaitsForAChangingUnitWithoutAFile(t *testing.T) {
+func TestStopWaitsForUnitToSettleEvenIfUnitFileIsGone(t *testing.T) {
 	for _, tc := range []struct{ name, load, active string }{
 		{"control", "loaded", "deactivating"},
 		{"deactivating", "not-found", "deactivating"},

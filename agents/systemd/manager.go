@@ -26,7 +26,7 @@ type unit struct {
 	// The remaining fields are set only if the unit is not active.
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
-	stoppingPart string   // a part of the unit that is still stopping
+	stoppingPart string   // name of a dependent (PartOf=) unit that is still stopping
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -117,11 +117,13 @@ type process struct {
 // sparesChildren reports whether a kill mode lets the children of a unit's main process outlive the unit.
 func sparesChildren(killMode string) bool { return killMode == "process" || killMode == "none" }
 
-// readSurvivors fills in the fields of u that describe the processes of an inactive unit. systemd gives
-// up on processes that survive SIGKILL or that SendSIGKILL=no spares. The property TasksCurrent cannot
-// tell, because it needs task accounting.
+// readSurvivors records in u which processes of a unit are still running although the unit is not active.
+// systemd leaves processes behind if they survive SIGKILL or if the unit has SendSIGKILL=no. The
+// TasksCurrent property is not used, because it is available only with task accounting.
 func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) error {
-	// A clean stop of a service can leave processes too. Other units may leave helpers, as an NFS mount does.
+	// A service is checked even if it stopped cleanly, because it can still leave processes behind. Other
+	// unit types are checked only if they failed, because they may leave harmless helpers, as an NFS mount
+	// does.
 	typ := typesWithProcesses[filepath.Ext(name)]
 	mayHaveSome := typ != "" && u.active == "failed" || typ == "Service" && u.active == "inactive" && u.load == "loaded"
 	if !mayHaveSome {
@@ -138,8 +140,8 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 		return nil // The last process has just exited, and systemd has unloaded the unit.
 	}
 	for _, q := range processes {
-		// The main process is the service itself, whatever the kill mode. ExecMainCode is 0 unless
-		// systemd has seen that process exit.
+		// A surviving main process means that the service is still running, whatever the kill mode.
+		// ExecMainCode stays 0 until systemd sees the main process exit.
 		isMain := p["ExecMainPID"] == q.PID && p["ExecMainCode"] == int32(0)
 		u.abandoned = u.abandoned || isMain || !sparesChildren(u.killMode)
 		u.survivors = append(u.survivors, q.PID)

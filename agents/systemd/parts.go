@@ -11,8 +11,9 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// A unit such as postgresql.service or a target may run nothing itself. Its parts do the work: the units
-// that name it in PartOf=. systemd stops them too, but completes the unit's own job without waiting for them.
+// A target or a unit such as postgresql.service may have no processes of its own. The work is done by its
+// "parts", which are the units that name it in PartOf=. When the unit is stopped, systemd stops its parts
+// too, but reports the stop job as done without waiting for them.
 
 // partsOf returns the names of a unit's direct parts, given the unit's properties.
 func partsOf(properties map[string]any) []string {
@@ -21,8 +22,9 @@ func partsOf(properties map[string]any) []string {
 	return slices.Concat(parts, others)
 }
 
-// stoppingPart returns the name of a unit that is still stopping or whose processes have survived its stop,
-// or "". It searches the given parts and their own parts.
+// stoppingPart returns the name of a dependent (PartOf=) unit that has not fully stopped, or "" if there is
+// none. That is a unit that is still stopping, or whose processes survived its stop. The search covers the
+// given units and, recursively, their own parts.
 func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, error) {
 	if len(parts) == 0 {
 		return "", nil
@@ -50,9 +52,10 @@ func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, 
 // isManager reports whether s describes one of the cluster's own units.
 func isManager(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
 
-// firstStopping returns the name of the first part that is stopping, or "". The list also has the states of
-// the cluster's own units. While one of those has a job, a stop job that has not begun does not count,
-// because that job may be waiting for the cluster to stop.
+// firstStopping returns the name of the first dependent (PartOf=) unit that is stopping, or "". The
+// argument also contains the states of the cluster's own units. If one of those has a job, the cluster may
+// be shutting down. Queued stop jobs are then ignored, because they may be waiting for that shutdown to
+// finish.
 func firstStopping(states []sd.UnitStatus) string {
 	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool { return isManager(s) && s.JobType != "" })
 	for _, s := range states {

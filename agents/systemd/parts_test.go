@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestPartCountsOnlyWhileItIsStopping(t *testing.T) {
+func TestDependentUnitDelaysStopOnlyWhileItIsStopping(t *testing.T) {
 	for name, c := range map[string]struct {
 		state, job, clusterJob string
 		stopping               bool
@@ -35,7 +35,7 @@ func TestPartCountsOnlyWhileItIsStopping(t *testing.T) {
 	}
 }
 
-func TestUnitIsNotStoppedWhileAPartIsStopping(t *testing.T) {
+func TestUnitIsNotReportedAsStoppedWhileDependentUnitIsStopping(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fake{u: unit{load: "loaded", active: "inactive", stoppingPart: "web-main.service"}, jobResult: "done"}

@@ -60,8 +60,9 @@ func serveCalls(conn net.Conn, answer func(*dbus.Message) any) {
 	}
 }
 
-// systemd gives up on a part whose processes survive SIGKILL, or are spared by SendSIGKILL=no.
-func TestUnitIsNotStoppedWhileTheProcessesOfAPartRun(t *testing.T) {
+// A dependent (PartOf=) unit can leave processes behind if they survive SIGKILL or if it has
+// SendSIGKILL=no. systemd no longer waits for them, but the resource must not count as stopped.
+func TestUnitIsNotReportedAsStoppedWhileDependentUnitHasProcesses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		killMode  string
 		processes []process

@@ -47,8 +47,9 @@ func (c *Class) reload(ctx context.Context) error {
 // lastQueryTimeout limits the query that follows the timeout of an action.
 const lastQueryTimeout = time.Second
 
-// hasSucceeded reports whether the state of a unit shows that an action has succeeded after all. If
-// this program was paused, the deadline can expire before systemd's timely reply is read.
+// hasSucceeded queries a unit after an action has timed out, and reports whether the action succeeded
+// anyway. That can happen if systemd replied in time, but this program was paused and did not read the
+// reply.
 func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, lastQueryTimeout)
 	defer cancel()

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// serveProperties answers as systemd does on its private socket. The map holds the properties of the
-// only unit by interface name. Methods that do not list properties or processes succeed without a result.
+// serveProperties imitates systemd's private D-Bus socket for a single unit. The map holds the unit's
+// properties by interface name. Requests for properties and processes are answered, and all other methods
+// return an empty reply.
 func serveProperties(conn net.Conn, properties map[string]map[string]any, processes []process) {
 	in := bufio.NewReader(conn)
 	for _, reply := range []string{"REJECTED EXTERNAL\r\n", "OK 0123456789abcdef0123456789abcdef\r\n"} {
@@ -56,7 +57,7 @@ func (joblessBus) busy(context.Context, string) (bool, error)          { return 
 
 // If a service's processes survive SIGKILL, or if SendSIGKILL=no spares them, systemd gives up. The
 // unit becomes "failed", and the result of the stop job is "done".
-func TestFailedUnitIsNotStoppedWhileItsProcessesRun(t *testing.T) {
+func TestFailedUnitIsNotReportedAsStoppedWhileItHasProcesses(t *testing.T) {
 	const group, mainPID = "/system.slice/web.service", uint32(200)
 	main, child := []process{{PID: mainPID}}, []process{{PID: 201}}
 	for name, tc := range map[string]struct {

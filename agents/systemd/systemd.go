@@ -243,7 +243,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
 	if len(u.survivors) > 0 {
-		// This is deliberate for units such as sshd and libvirtd, so the stop succeeds.
+		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
 		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
 			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
 	}

@@ -71,8 +71,8 @@ func (c remoteAgent) run(ctx context.Context, req agents.Request) agents.Result 
 			return agents.Result{Exit: agents.NotRunning}
 		}
 		if errors.Is(err, link.ErrTaken) {
-			// Report success, because the remote node is healthy and must not be fenced.
-			// The controller will close the connection.
+			// Another cluster node has taken over the connection. Report success, because the remote node
+			// is healthy and must not be fenced. The local controller will close its session.
 			err = nil
 		}
 	case "migrate_to", "reload", "reload-agent", "validate-all":

@@ -96,9 +96,9 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// run runs a fence agent through the executor. If the executor dies, the agent
-// dies too, and the call is retried. Retries stop at the action's timeout, because a later
-// attempt could fence a node that has already rejoined.
+// run runs a fence agent through the executor. If the executor dies, the agent dies too, and the call is
+// retried. No retry begins after the action's timeout has expired, because it could fence a node that has
+// already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
 	for tried := 1; ; tried++ {
@@ -193,9 +193,9 @@ func (d *Devices) waitForExecutor(ctx context.Context) error {
 	}
 }
 
-// trackDowntime records whether the executor answered, and returns how long it has been
-// unresponsive. The time carries over from recent calls, so that a fencing operation with
-// several steps waits for the executor only once.
+// trackDowntime records whether the executor answered, and returns how long it has been unresponsive.
+// Downtime seen by recent calls is included, so that each step of a fencing operation does not begin the
+// wait again.
 func (d *Devices) trackDowntime(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -239,10 +239,10 @@ func bootDeadline(ctx context.Context) *durationpb.Duration {
 	return durationpb.New(now.Now() + deadline.Sub(now.Wall()))
 }
 
-// Vouch reports the node's health to the executor. It returns the name of the program that
-// monitors the node's SBD disks, or "" if no program does. If the executor is from an
-// older release, Vouch returns [errors.ErrUnsupported]. After the deadline of ctx, the
-// executor no longer accepts that the node is sound.
+// Vouch reports the node's health to the executor. It returns the name of the program that monitors the
+// node's SBD disks, or "" if no program does. If the executor is from an older release, Vouch returns
+// [errors.ErrUnsupported]. If the report arrives after the deadline of ctx, the executor treats the node as
+// unhealthy.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
 	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left, Slot: s.Slot, Deadline: bootDeadline(ctx)})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// relaySlowly forwards one connection to a socket. It pauses for the current delay before each chunk on the way there.
+// relaySlowly accepts one connection and forwards it to a Unix socket. Each chunk of data that is sent
+// toward the socket is held back for the current value of delay.
 func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 	in, err := from.Accept()
 	if err != nil {
@@ -33,16 +34,17 @@ func relaySlowly(from net.Listener, to string, delay *atomic.Int64) {
 		buf := make([]byte, 1<<16)
 		for n, err := src.Read(buf); err == nil; n, err = src.Read(buf) {
 			<-time.After(time.Duration(delay.Load()))
-			_, _ = dst.Write(buf[:n]) // The next read fails too.
+			_, _ = dst.Write(buf[:n]) // If this write fails, the next read fails too.
 		}
 	}
 	go forward(in, out, new(atomic.Int64))
 	forward(out, in, delay)
 }
 
-// A stalled executor reads a request before the cancellation that follows it. If it accepted the outdated report, a
-// node without SBD disks would feed its watchdog after the time that the sender of a poison pill allows.
-func TestLateReportDoesNotVouchForTheNode(t *testing.T) {
+// After a stall, the executor reads an outdated health report before it learns that the call was canceled.
+// It must not treat the node as healthy. Otherwise a node that has lost its SBD disks would keep feeding
+// its watchdog, and could still be running when the sender of a poison pill considers it fenced.
+func TestLateHealthReportCountsAsUnhealthy(t *testing.T) {
 	dir, reports := t.TempDir(), make(chan lrmd.Standing, 1)
 	direct, slow := filepath.Join(dir, "direct"), filepath.Join(dir, "slow")
 	lis, err := ipc.Listen(direct)

@@ -45,8 +45,8 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// Run is the unfinished run that the process belongs to. It is 0 for a process that has
-	// already survived SIGKILL.
+	// The Run field identifies the unfinished run of an operation that started the process. It is 0 if the
+	// process has already survived SIGKILL.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.
 	Changes []string `json:"changes,omitempty"`
@@ -64,13 +64,13 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. A process without an
-	// origin may stay listed until the next rewrite, even if its operation has ended.
+	// The Running field lists the agent processes that may still be running. A process that has no entry in
+	// Origins may stay listed after its operation has ended, until the journal is rewritten.
 	Running []agents.Process
 	// The Origins field describes the processes in Running. Older releases recorded no origins.
 	Origins map[agents.Process]Origin
-	// The Unfinished field lists the operations without a result, if the journal had no room for
-	// their full records. The entries have no parameters. They serve only to find the agent
+	// The Unfinished field lists the operations that have no result yet. It is used only if the disk had no
+	// room for their full records. The entries omit the parameters, and serve only to find the agent
 	// processes of those operations.
 	Unfinished []queue.Pending
 	// The Gap flag is set if the journal has an unreadable line, not counting an incomplete last

@@ -55,7 +55,7 @@ func result(call int, o lrmd.Op, code lrmd.ExitCode) queue.Change {
 	return queue.Change{CallID: call, Result: &r}
 }
 
-func TestRecordsAreReadBack(t *testing.T) {
+func TestJournalRecordsCanBeReadBack(t *testing.T) {
 	dir := t.TempDir()
 	j, s := open(t, dir)
 	if s.Boot != "" || s.LastCall != 0 {

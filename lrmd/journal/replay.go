@@ -184,15 +184,16 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		rec := record{Process: &p} // Run number 0 is never marked as ended.
+		// A process without an origin gets run number 0, which no record ever marks as ended.
+		rec := record{Process: &p}
 		if o, ok := s.Origins[p]; ok {
 			rec.Run, rec.Origin = o.Run, &o
 		}
 		recs = append(recs, rec)
 	}
-	// Write the list of active resources after the operation results, so that it overrides any
-	// outdated state that the results imply. If the disk has room for only some of the records,
-	// this list is then the first to be lost.
+	// Write the list of active resources last, so that on replay it overrides any outdated state that the
+	// operation results imply. If the disk fills up partway, this list is therefore the first thing to be
+	// lost.
 	for _, i := range s.Instances {
 		recs = append(recs, record{Instances: []lrmd.Instance{i}})
 	}

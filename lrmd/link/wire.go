@@ -41,9 +41,8 @@ type request struct {
 }
 
 type answer struct {
-	// The Hold field names the cluster node that controlled the remote node when the request was
-	// checked. The request was granted if the request and the reply have the same value in this
-	// field.
+	// The Hold field names the cluster node that controlled the remote node when the request was checked.
+	// If it equals the Hold field of the request, the request was granted.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

@@ -15,11 +15,12 @@ import (
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondProbe is the timeout of a second probe if the first one has left less time than that.
+// minSecondProbe is the minimum timeout of a second probe. It applies if the first probe has used up most
+// of the operation's timeout.
 const minSecondProbe = time.Second
 
-// instances returns the resources that may be active. It also derives them from the Results and
-// Strays fields, because older releases do not save the Instances field.
+// instances returns the resources that may be active. Older releases do not save the Instances field, so
+// the Results and Strays fields are consulted too.
 func (s Saved) instances() lrmd.Instances {
 	m := lrmd.Instances{}
 	for _, r := range s.Results {
@@ -30,13 +31,13 @@ func (s Saved) instances() lrmd.Instances {
 	return m
 }
 
-// checkProbe prevents a failed probe from causing a second copy of a resource to start. The
-// scheduler takes the probe results "not installed" and "invalid parameter" to mean "stopped". If
-// the resource is known to have been active on this node, checkProbe turns these results into a
-// failure. The scheduler then stops the resource before it starts another copy.
+// checkProbe keeps an inconclusive probe from causing a second copy of a resource to start. The scheduler
+// takes the probe results "not installed" and "invalid parameter" to mean "stopped". If the resource is
+// known to have been active on this node, checkProbe turns these results into a failure. The scheduler then
+// stops the resource before it starts another copy.
 //
-// Once a probe or stop has failed, later probe results are left unchanged. A cleanup can thus
-// release a resource whose software has really been removed.
+// After a probe or stop has failed once, later probe results are left unchanged. If the resource's software
+// has really been removed, an administrator can therefore clear the failure with a cleanup.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	i := c.instances.For(res.Op)
 	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !i.Failed {
@@ -46,13 +47,15 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// isUnchecked reports whether the scheduler reads a probe's result as "stopped", although the agent could not look.
+// isUnchecked reports whether a probe's result is "not installed" or "invalid parameter". The scheduler
+// reads both as "stopped", although the agent could not check the resource.
 func isUnchecked(res lrmd.Result) bool {
 	return res.ExitCode == outcome.NotInstalled || res.ExitCode == outcome.InvalidParam
 }
 
-// needsSecondProbe reports whether a probe counts as "stopped", but has not looked for the instance that
-// is on record. That happens if the agent or the parameters changed before a refresh.
+// needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
+// was last active with. That is necessary if the probe's result counts as "stopped" but the configuration
+// has changed, because the probe may then have missed the old instance.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil || res.ExitCode != outcome.NotRunning && !isUnchecked(res) {
 		return false
@@ -61,8 +64,9 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
 }
 
-// opToRun returns the operation that the agent runs for e. A second probe looks for the instance that is on
-// record, in the time that the first probe has left.
+// opToRun returns the operation to pass to the agent for e. For a second probe, it substitutes the agent
+// and parameters that the resource was last active with, and subtracts the first probe's duration from the
+// timeout.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstProbe == nil {
 		return e.op
@@ -72,12 +76,14 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 	return op
 }
 
-// chooseProbe returns the result to report for a one-shot operation. The result of a second probe carries
-// the earlier parameters, so the scheduler sees the change and restarts the resource.
+// chooseProbe decides which result to report if a probe ran twice, first with the new parameters and then
+// with the old ones. For any other operation, it returns res unchanged.
 //
-// The first result stands if the second probe finds nothing either. It also stands if the second probe
-// fails after an earlier probe or stop has failed, because the earlier parameters may be the cause.
-// Otherwise correcting them and cleaning up could never release the resource.
+// Normally the second result is reported. It carries the old parameters, so the scheduler sees the change
+// and restarts the resource. The first result is reported in two cases. One is that the second probe found
+// the resource stopped. The other is that the second probe failed, and an earlier probe or stop had failed
+// too. The old parameters may be causing those failures, and correcting them and cleaning up must be able
+// to clear them.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if e.firstProbe == nil {
 		return res

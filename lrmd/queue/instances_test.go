@@ -39,7 +39,7 @@ func restarted(s Saved) *Core {
 	return c
 }
 
-func TestActiveResourceStaysOnRecordUntilItIsStopped(t *testing.T) {
+func TestExecutorRemembersActiveResourceUntilItIsStopped(t *testing.T) {
 	c := New(DefaultConfig(1))
 	runToEnd(t, c, operation("start", "old"), 0)
 	c.Forget(0, "")
@@ -59,7 +59,7 @@ func TestActiveResourceStaysOnRecordUntilItIsStopped(t *testing.T) {
 	}
 }
 
-func TestProbeThatCannotCheckAnActiveResourceFails(t *testing.T) {
+func TestProbeFailsIfAgentCannotCheckActiveResource(t *testing.T) {
 	for _, exit := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
 		probe := func(when string, want lrmd.ExitCode) {
@@ -117,7 +117,7 @@ func TestProbeWithNewParametersAlsoLooksForTheOldInstance(t *testing.T) {
 	}
 }
 
-func TestOneProbeSufficesIfItFindsTheResourceOrHasItsParameters(t *testing.T) {
+func TestProbeRunsOnceIfResourceIsFoundOrParametersAreUnchanged(t *testing.T) {
 	for device, exit := range map[string]lrmd.ExitCode{"old": 7, "new": 0} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)

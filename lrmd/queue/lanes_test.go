@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The controller cancels no monitors for a notification, and a stop or promotion waits for it.
-func TestHungMonitorsOfOtherResourcesDoNotDelayANotification(t *testing.T) {
+// A stop or promotion waits for its notifications, and the controller does not cancel monitors before it
+// sends one. A notification must therefore not queue behind a monitor that is waiting for a free slot.
+func TestHungMonitorsOfOtherResourcesDoNotDelayNotifications(t *testing.T) {
 	c := New(Config{MaxOnce: 1, MaxRecurring: 1, MaxOps: 10})
 	agent := lrmd.Agent{Class: "ocf"}
 	for _, resource := range []string{"db", "nfs"} {

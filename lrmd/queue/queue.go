@@ -57,16 +57,17 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// The cancelled flag is set if a recurring operation was canceled while its agent was running.
-	// The replaced flag is set if a new operation with the same key arrived during that time. The
-	// new operation then runs next.
+	// The cancelled flag is set if a recurring operation was canceled while its agent was running. The
+	// replaced flag is set if a new operation with the same key arrived while the agent was running. The
+	// new operation runs after that agent has exited.
 	cancelled, replaced bool
 	// If forgotten is set, the result of the current run is not added to the history.
 	forgotten bool
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
-	// firstProbe holds the result of a probe while it is repeated with the resource's earlier parameters.
+	// firstProbe is set while a probe runs a second time, with the resource's old parameters. It holds the
+	// result of the first run.
 	firstProbe *lrmd.Result
 }
 
@@ -102,10 +103,12 @@ func New(cfg Config) *Core {
 	}
 }
 
-// Submit accepts an operation and returns its call ID. A recurring operation replaces
-// any operation with the same key, which is reported as canceled. It then runs immediately,
-// unless both operations have a start delay and the old one is still waiting.
-// A retried request returns the original call ID and runs nothing.
+// Submit accepts an operation and returns its call ID. A retried request returns the original call ID and
+// runs nothing.
+//
+// A recurring operation replaces any operation with the same key, and the old operation is reported as
+// canceled. The replacement runs immediately, unless both operations have a start delay and the old one is
+// still waiting.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -282,7 +285,8 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	if c.needsSecondProbe(e, res) {
-		// The second run takes over the slot of the first, so that both end within the timeout.
+		// Start the second probe at once, in the concurrency slot that the first one has just freed, so
+		// that both finish within the operation's timeout.
 		e.firstProbe = &res
 		r.queue = slices.Insert(r.queue, 0, e)
 		c.start(now, r)
@@ -365,8 +369,8 @@ func (c *Core) lane(e *entry) *lane {
 func (c *Core) enqueue(now time.Duration, e *entry) {
 	r := c.resource(e.op.Resource)
 	at := len(r.queue)
-	// A one-shot operation goes ahead of repeated runs, which may be waiting for hung monitors of
-	// other resources.
+	// Put a one-shot operation ahead of queued monitors that have already reported a result. Those monitors
+	// could wait a long time if hung monitors of other resources occupy all slots.
 	for !e.recurs() && at > 0 && r.queue[at-1].reported {
 		at--
 	}
@@ -377,7 +381,7 @@ func (c *Core) enqueue(now time.Duration, e *entry) {
 	c.markQueued(now, e)
 }
 
-// markQueued lets an operation in its resource's queue run when its turn comes.
+// markQueued makes an operation eligible to run once it reaches the front of its resource's queue.
 func (c *Core) markQueued(now time.Duration, e *entry) {
 	r := c.resources[e.op.Resource]
 	e.phase, e.queuedAt = queued, now

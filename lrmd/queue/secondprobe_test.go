@@ -9,8 +9,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// In maintenance mode, no stop follows a failed probe, so an administrator cleans the failure up.
-func TestProbeThatRejectsNewParametersLooksForTheOldInstance(t *testing.T) {
+// In maintenance mode, the cluster does not stop a resource after a failed probe, and an administrator may
+// clean up the failure instead. The running resource must never be reported as stopped, however many
+// cleanups there are.
+func TestProbeIsRetriedWithOldParametersIfNewOnesAreRejected(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)

@@ -118,7 +118,7 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
-// Left returns the state to pass to the next executor after a clean shutdown.
+// The Left method returns the state that a clean shutdown leaves for the next executor.
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
 // WithoutResults returns a copy of the state without operation results, so that all resources are

@@ -79,8 +79,9 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that may still be changed by agents that the previous
-// executor left running. It is the cautious answer for an agent whose operation is unknown.
+// Unsettled returns the resources that the previous executor's leftover agents could still change. If the
+// operation of such an agent is unknown, the caller assumes that the agent can change any of these
+// resources.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestUnkillableAgentBlocksResourceStop(t *testing.T) {
+func TestStopWaitsForUnkillableAgent(t *testing.T) {
 	for _, ends := range []bool{false, true} {
 		c := New(DefaultConfig(1))
 		for _, action := range []string{"start", "stop"} {
@@ -36,9 +36,9 @@ func TestUnkillableAgentBlocksResourceStop(t *testing.T) {
 	}
 }
 
-// The next executor blocks the resources that Unsettled names when it finds an unkillable agent whose
-// operation is unknown.
-func TestCleanupKeepsAResourceBlockedAcrossARestart(t *testing.T) {
+// If the next executor finds an unkillable agent and does not know its operation, it blocks the resources
+// that [Saved.Unsettled] returns. A cleanup must not remove a blocked resource from that list.
+func TestResourceStaysBlockedAfterCleanupAndExecutorRestart(t *testing.T) {
 	c := New(DefaultConfig(2))
 	submit(t, c, operation("start", ""))
 	if blocked, _ := c.Abandon(0, 1, lrmd.Result{ExitCode: 1, Status: lrmd.StatusTimeout}); !blocked {

@@ -13,20 +13,24 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 )
 
-// The other nodes count on a reset one timeout after the last feed. The end of the executor can break
-// that promise: Linux restarts the countdown when an armed device is closed, some drivers stop it, and
-// the software watchdog ends with its process. The executor therefore records the deadline of each
-// feed, and the next executor enforces it. The record also says whether the controller uses the
-// watchdog, because the next executor's SBD watcher must not feed it alone in that case.
+// The other nodes assume that this node resets when the watchdog timeout has passed since the last feed. If
+// the executor exits, that reset could be late or never happen: closing an armed device restarts the
+// countdown, or stops it with some drivers, and the software watchdog dies with the process. The executor
+// therefore records the reset deadline at each feed, and the next executor enforces it.
+//
+// The record also shows whether the controller uses the watchdog. If it does, the next executor must not
+// feed the watchdog for SBD alone while the controller is silent.
 
 const (
-	// deadlineFile holds the time since boot at which the watchdog is due, followed by the controller's
-	// timeout. Both are in nanoseconds.
+	// deadlineFile holds two numbers, both in nanoseconds: the time since boot at which the watchdog will
+	// expire, and the watchdog timeout that the controller requested.
 	deadlineFile = "/run/quorate-watchdog-deadline"
-	// deviceHeadStart lets a watchdog that is on time reset the machine itself.
+	// deviceHeadStart is how long after the deadline the executor waits before it resets the machine. The
+	// delay lets the watchdog device do so first.
 	deviceHeadStart = 10 * time.Millisecond
-	// maxOverdue is the age beyond which a deadline is ignored. An executor of an older release, which
-	// does not maintain deadlineFile, may have fed or disarmed the watchdog since then.
+	// maxOverdue is how far in the past a recorded deadline can be before it is ignored. Such a record is
+	// probably stale: an older executor that does not update deadlineFile may have fed or disarmed the
+	// watchdog since.
 	maxOverdue = time.Minute
 )
 
@@ -38,7 +42,8 @@ func (g *Guard) recordDeadlineLocked() {
 	}
 }
 
-// overwrite replaces a text of fixed length. It does not truncate the file, so it needs no new space.
+// overwrite writes text over the start of a file, whose content must always have the same length. The file
+// is not truncated, so the write needs no new disk space.
 func overwrite(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -49,8 +54,9 @@ func overwrite(path, text string) error {
 	return err
 }
 
-// inheritDeadline resets the machine at the deadline of the previous executor, unless the watchdog is
-// fed or disarmed first. The returned function must be called when the executor exits.
+// inheritDeadline takes over the watchdog deadline that the previous executor recorded. It starts a timer
+// that resets the machine at that deadline, unless the watchdog is fed or disarmed first. The returned
+// function must be called when the executor exits.
 func (g *Guard) inheritDeadline() (exit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -62,11 +68,14 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		return g.closeWatchdog
 	}
 	if _, err := os.Stat(g.Paths.Abs(stateFile)); asked == 0 && errors.Is(err, fs.ErrNotExist) {
-		// Only an SBD watcher that nobody relies on has armed the watchdog. The next one may need longer to start.
+		// The watchdog was armed only for SBD, and the cluster does not rely on this node's SBD watcher.
+		// Disarm it, because the new watcher may not start before the deadline.
 		g.disarmForSBDLocked()
 		return g.closeWatchdog
 	}
-	g.deadline, g.claims[controllerUser] = due, claim{timeout: asked} // The claim has expired until it is renewed.
+	// Treat the controller's deadline as expired, so that nothing feeds the watchdog until the controller
+	// does.
+	g.deadline, g.claims[controllerUser] = due, claim{timeout: asked}
 	timer := g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
 	return func() {
 		timer.Stop()
@@ -86,7 +95,8 @@ func (g *Guard) enforce(due time.Duration) {
 	}
 }
 
-// closeWatchdog leaves an armed watchdog with the time that remains, because no executor may follow.
+// closeWatchdog closes an armed watchdog so that it still expires at the current deadline. The device must
+// enforce that deadline itself, because another executor might never start.
 func (g *Guard) closeWatchdog() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// Linux restarts the countdown when a process closes an armed watchdog, as a dying executor does.
-// A driver without magic close stops, and so does the software watchdog.
-func TestExecutorExitDoesNotPostponeResetOfAFakeWatchdog(t *testing.T) {
+// An exiting executor closes the armed watchdog device. That restarts the countdown, or stops it if the
+// driver lacks the "magic close" feature. The software watchdog stops too. The next executor must still
+// reset the machine on time.
+func TestExecutorExitDoesNotDelayResetByFakeWatchdog(t *testing.T) {
 	for _, countdown := range []time.Duration{3 * time.Second, time.Hour} {
 		onMachine(t, func(m *machine) {
 			m.advance(5*time.Second, nil, m.feed)
@@ -40,7 +41,7 @@ func (m *machine) restartWithoutDisks(pause time.Duration) {
 	m.stop = stop
 }
 
-func TestInheritedDeadline(t *testing.T) {
+func TestRestartedExecutorInheritsWatchdogDeadline(t *testing.T) {
 	for name, tc := range map[string]struct {
 		before func(*machine)
 		pause  time.Duration
@@ -76,7 +77,7 @@ func TestInheritedDeadline(t *testing.T) {
 	}
 }
 
-func TestExitingExecutorPassesOnTheRemainingTime(t *testing.T) {
+func TestExitingExecutorSetsWatchdogTimeoutToRemainingTime(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.restartWithoutDisks(0)
 		var left time.Duration

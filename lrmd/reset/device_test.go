@@ -67,7 +67,7 @@ func fakeStore(t *testing.T) func() *os.File {
 	}
 }
 
-func TestFakeDeviceStaysOpenAcrossACrash(t *testing.T) {
+func TestFakeWatchdogStaysOpenAfterCrash(t *testing.T) {
 	for name, tc := range map[string]struct {
 		end  func(*Watchdog) error
 		want []string
@@ -81,7 +81,8 @@ func TestFakeDeviceStaysOpenAcrossACrash(t *testing.T) {
 			m.must(os.WriteFile(path, nil, 0o600))
 			first := &Watchdog{Device: path, fakeIoctl: driver.ioctl}
 			_, err := first.Feed(5 * time.Second)
-			m.must(err, first.file.Close(), os.Remove(path)) // A device that is open cannot be opened again.
+			// A real device cannot be opened twice. Removing the file has the same effect here.
+			m.must(err, first.file.Close(), os.Remove(path))
 			if stored() == nil {
 				t.Fatal("the armed device is not in the store")
 			}

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// The driver fails once, on the controller's last feed before a partition. The other nodes wait for the
-// reset, so the SBD watcher must not keep feeding the watchdog by itself.
-func TestFailedFeedDoesNotCancelTheDeadlineOfTheController(t *testing.T) {
+// The controller's last feed before a network partition fails with a driver error. The other nodes still
+// expect this node to reset, so the SBD watcher must not go on feeding the watchdog without the controller.
+func TestWatchdogStillExpiresAfterFailedFeedByController(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)
 		fails, feed := true, m.Watchdog

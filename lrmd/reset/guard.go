@@ -39,11 +39,13 @@ type savedState struct {
 	Settings sbd.Settings
 	Timeouts sbd.Timeouts
 	ByQuorum time.Duration // watchdog timeout requested by the controller
-	// Unchecked lists the disks that may hold a poison pill from before this boot.
+	// The Unchecked field lists the disks on which this node's slot has not yet been seen empty. A poison
+	// pill on such a disk may date from before this boot.
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records a timeout of the controller that the device does not support while SBD shares it.
+// A refusal records that the watchdog device rejected the timeout needed to serve both the controller and
+// SBD. It holds the timeout that the controller requested, and the error.
 type refusal struct {
 	timeout time.Duration
 	err     error
@@ -55,7 +57,7 @@ type Guard struct {
 	Paths paths.Tree
 	Clock clock.Clock // must have the same origin in all executors of one boot
 	Log   *slog.Logger
-	// Watchdog and End are normally [Watchdog.Feed] and [Watchdog.End].
+	// The Watchdog function is normally [Watchdog.Feed], and the End function is normally [Watchdog.End].
 	Watchdog func(timeout time.Duration) (string, error)
 	End      func(sbd.Message) error
 	// Close is normally [Watchdog.Close], and may be nil.
@@ -80,14 +82,16 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.refusal.err != nil && g.refusal.timeout == timeout {
-		return g.name, g.refusal.err // Each further attempt would briefly disarm the device.
+		// Do not try the rejected timeout again, because each attempt briefly disarms the device.
+		return g.name, g.refusal.err
 	}
 	g.refusal = refusal{}
 	was := g.claims[controllerUser]
 	err := g.feedLocked(controllerUser, timeout, g.Clock.Now())
 	if err != nil && timeout != was.timeout {
-		// Drop the rejected timeout, so that SBD can still use the watchdog. A failed renewal keeps its
-		// deadline, because the other nodes still rely on it.
+		// If a new timeout could not be set, drop it, so that SBD can still use the watchdog. If a feed
+		// with an unchanged timeout failed, the controller's deadline is kept, because the other nodes
+		// still rely on it.
 		g.claims[controllerUser] = claim{}
 	}
 	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
@@ -99,7 +103,8 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	return g.name, err
 }
 
-// feedLocked renews one user's claim, and feeds the watchdog if the other user's claim allows that.
+// feedLocked renews the deadline of one of the watchdog's two users, the controller or the SBD watcher. It
+// then feeds the watchdog, unless that would delay the reset past the other user's deadline.
 func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	defer g.recordDeadlineLocked()
 	g.claims[who] = claim{timeout, now + timeout}
@@ -110,7 +115,8 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	err := g.feedDeviceLocked(timeout, now)
 	asked, forSBD := g.claims[controllerUser].timeout, g.claims[sbdUser].timeout
 	if errors.Is(err, errBadTimeout) && asked > 0 && forSBD > 0 {
-		// The refusal has disarmed the device, on which the other nodes still rely for SBD.
+		// The device was disarmed when it rejected the timeout. Arm it again with SBD's timeout, because
+		// the other nodes still rely on SBD.
 		g.claims[controllerUser], g.refusal = claim{}, refusal{asked, err}
 		err = errors.Join(err, g.feedDeviceLocked(forSBD, now))
 	}
@@ -144,8 +150,9 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	return g.watcherOfLocked(s.Slot), errors.Join(err, g.applyLocked(s.Sound))
 }
 
-// watcherOfLocked checks that this Guard reads the slot to which poison pills are sent. A pill in any other
-// slot would count as delivered while the node keeps running. Older controllers name no slot.
+// watcherOfLocked returns "lrmd" if this Guard monitors the given SBD slot, and [lrmd.WrongSlot] otherwise.
+// The check matters because a poison pill in an unmonitored slot would count as delivered while the node
+// keeps running. An empty slot name is accepted, because older controllers do not send one.
 func (g *Guard) watcherOfLocked(slot string) string {
 	if slot == "" || strings.EqualFold(slot, g.settings.Node) {
 		g.loggedSlot = ""

@@ -151,7 +151,7 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 	})
 }
 
-func TestRestartedExecutorRemembersWhichDisksMayHoldAnOldPill(t *testing.T) {
+func TestRestartedExecutorRemembersWhichDisksMayHaveStalePoisonPills(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		late, away := m.tree.Abs("/late"), m.tree.Abs("/away")
@@ -166,7 +166,8 @@ func TestRestartedExecutorRemembersWhichDisksMayHoldAnOldPill(t *testing.T) {
 		m.must(m.start(), os.Rename(away, late))
 		m.advance(30*time.Second, nil)
 
-		// The disk has been seen empty by now, so the next executor obeys a pill on it.
+		// By now the node's slot on this disk has been seen empty. Any poison pill there must be new, so
+		// the next executor acts on it.
 		m.stop()
 		sent := make(chan error, 1)
 		go func() { sent <- poison() }()

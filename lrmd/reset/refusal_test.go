@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// The device accepts the timeout of the SBD disks, but not the shorter one that sharing it with the controller
-// needs. The other nodes still rely on SBD, so the device must be armed whenever the executor might hang.
-func TestRefusedTimeoutLeavesTheWatchdogArmedForSBD(t *testing.T) {
+// The watchdog device accepts SBD's timeout, but rejects the shorter timeout that is needed when the
+// controller uses the device too. The device must stay armed after that rejection, because the other nodes
+// still rely on SBD.
+func TestWatchdogStaysArmedForSBDAfterRejectingTimeout(t *testing.T) {
 	for name, disksWork := range map[string]bool{"with disks": true, "without disks": false} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(m *machine) {

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The host name has changed, so the executor watches a new slot. The slot with the node's name remains, and a
-// poison pill in it counts as delivered although nothing reads it.
-func TestWatcherOfAnotherSlotIsNotReported(t *testing.T) {
+// After a change of host name, the executor monitors a new SBD slot, while fence devices still write to the
+// old one. A poison pill there would count as delivered but never be read, so Vouch must report the
+// mismatch.
+func TestExecutorReportsThatItMonitorsWrongSBDSlot(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "former"))
 		m.must(disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{m.disk()}}, "former", sbd.Reset))

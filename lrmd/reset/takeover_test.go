@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The controller has stopped feeding the watchdog, so the other nodes count on a reset. The next executor
-// starts a new SBD watcher, because SBD was just set up or the controller has released the old watcher.
-func TestNewSBDWatcherDoesNotCancelTheResetThatTheControllerBegan(t *testing.T) {
+// The controller has stopped feeding the watchdog, so the other nodes expect this node to reset. The
+// executor then restarts with a new SBD watcher, either because SBD was just configured or because the
+// controller had released the old watcher. The new watcher must not prevent the reset.
+func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
 	for name, hadDisks := range map[string]bool{"watcher was released": true, "SBD is new": false} {
 		t.Run(name, func(t *testing.T) {
 			for fed, ended := range map[bool]any{true: nil, false: "watchdog"} {
@@ -37,8 +38,10 @@ func TestNewSBDWatcherDoesNotCancelTheResetThatTheControllerBegan(t *testing.T) 
 	}
 }
 
-// The controller has left, so the next executor does not take over the SBD watcher. The watchdog is still armed.
-func TestStartDelayDoesNotResetTheMachineAfterAnExecutorCrash(t *testing.T) {
+// The executor crashes with the watchdog armed, after the controller has left the cluster. The next
+// executor starts a new SBD watcher, which first waits for SBD_DELAY_START. The watchdog must not reset the
+// machine during that wait.
+func TestWatchdogDoesNotFireDuringSBDStartDelayAfterExecutorCrash(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.vouch()
 		m.Vouch(lrmd.Standing{Left: true})

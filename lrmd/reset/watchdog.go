@@ -65,8 +65,8 @@ func (w *Watchdog) adopt(f *os.File) {
 	w.file, w.kept = f, f != nil
 }
 
-// Close closes the device and leaves it armed. Closing restarts the countdown, so Close first lowers
-// the timeout to the time that is left, rounded up to whole seconds.
+// Close closes the device and leaves it armed. Because closing restarts the countdown, Close first lowers
+// the timeout to the remaining time given by the argument, rounded up to whole seconds.
 func (w *Watchdog) Close(left time.Duration) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -74,7 +74,8 @@ func (w *Watchdog) Close(left time.Duration) error {
 		return nil
 	}
 	_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, max(int(math.Ceil(left.Seconds())), 1))
-	// The next executor may belong to an older release, which has to open the device itself.
+	// Remove the device from systemd's store as well. The next executor may be from an older release, which
+	// cannot inherit the device and has to open it.
 	return errors.Join(err, w.closeLocked())
 }
 
@@ -155,13 +156,14 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		if got, _ := w.ioctl(unix.WDIOC_GETTIMEOUT, 0); err != nil || got == 0 || got > want {
 			return errors.Join(fmt.Errorf("%s %w of %v", path, errBadTimeout, timeout), w.disarmLocked())
 		}
-		// Opening a device arms it, but an inherited one may have been disarmed just before the crash.
-		// A driver that rejects this request cannot have been disarmed in that way.
+		// Enable the device explicitly. Opening a device arms it, but a device inherited from a crashed
+		// executor may have been disarmed just before the crash. An error is harmless, because a driver
+		// that cannot enable a device with this ioctl cannot have disabled it either.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 	}
 	if !w.kept {
-		w.kept = fdstore.Keep(storedName, w.file.Fd()) == nil // The next feed tries again.
+		w.kept = fdstore.Keep(storedName, w.file.Fd()) == nil // If this fails, the next feed tries again.
 	}
 	_, err := w.ioctl(unix.WDIOC_KEEPALIVE, 0)
 	return err
@@ -175,8 +177,8 @@ func (w *Watchdog) disarmLocked() error {
 	return errors.Join(err, w.closeLocked())
 }
 
-// closeLocked removes the device from systemd's store and closes it. If the removal fails, the device
-// stays open, because it could not be opened again.
+// closeLocked removes the device from systemd's file descriptor store and closes it. If the removal fails,
+// the device is left open, because systemd's copy would prevent it from being reopened.
 func (w *Watchdog) closeLocked() error {
 	w.timeout = 0
 	if w.kept {
@@ -189,7 +191,8 @@ func (w *Watchdog) closeLocked() error {
 	return f.Close()
 }
 
-// ioctl sends a request to the open device. The result is the timeout for WDIOC_GETTIMEOUT.
+// ioctl sends a request to the open device. It returns the timeout if the request is WDIOC_GETTIMEOUT, and
+// 0 otherwise.
 func (w *Watchdog) ioctl(request uint, value int) (int, error) {
 	if w.fakeIoctl != nil {
 		return w.fakeIoctl(w.file, request, value)

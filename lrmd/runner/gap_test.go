@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/lrmd/journal"
 )
 
-// fullFile is a journal on a full file system, which has room only for what a truncation has freed.
+// fullFile simulates a journal file on a full file system. The only free space is the space gained by
+// truncating the file.
 type fullFile struct {
 	path  string
 	freed bool
@@ -37,7 +38,7 @@ func (f *fullFile) Clear() error {
 	return os.Truncate(f.path, 0)
 }
 
-func TestAgentOfCrashedExecutorIsKilledAfterAJournalGap(t *testing.T) {
+func TestAgentOfCrashedExecutorIsKilledEvenIfJournalIsIncomplete(t *testing.T) {
 	for name, full := range map[string]bool{"control": false, "full file system": true} {
 		t.Run(name, func(t *testing.T) {
 			agentDir := t.TempDir()

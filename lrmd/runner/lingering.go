@@ -16,17 +16,20 @@ import (
 )
 
 const (
-	// remnantPoll is how often an operation checks whether the remnants of its resource are gone.
+	// remnantPoll is how often an operation checks whether the leftover processes of its resource have
+	// exited.
 	remnantPoll = 20 * time.Millisecond
-	// exitGrace is how long a probe or a demotion waits for remnants that may be about to exit.
+	// exitGrace is how long a probe or a demotion waits for the leftover processes of a failed operation,
+	// in case they are about to exit.
 	exitGrace = time.Second
-	// repeatTimeout is the least time that a repeated run gets, unless the operation's timeout is
-	// shorter. A slow first run must not make a stop fail.
+	// repeatTimeout is the minimum timeout for running an agent again after leftover processes have exited.
+	// It keeps a slow first run from making a stop fail. The operation's own timeout applies if it is
+	// shorter.
 	repeatTimeout = 20 * time.Second
 )
 
-// A remnant stands for the processes that a failed or interrupted operation has left. They may
-// still complete that operation.
+// A remnant represents the leftover processes of a failed or interrupted operation. Those processes could
+// still complete the operation, for example by starting the service.
 type remnant struct {
 	resource, action string
 	subreaper        agents.Process // lives as long as any of the processes
@@ -34,7 +37,8 @@ type remnant struct {
 
 func (r remnant) isGone() bool { return !exec.IsAlive(r.subreaper) }
 
-// A lingering lists the remnants on this node. It is safe for concurrent use.
+// The lingering type tracks the leftover processes of failed operations on this node. It is safe for
+// concurrent use.
 type lingering struct {
 	mu       sync.Mutex
 	remnants []remnant // guarded by mu
@@ -46,7 +50,7 @@ func (l *lingering) add(p agents.Process, resource, action string) {
 	l.remnants = append(slices.DeleteFunc(l.remnants, remnant.isGone), remnant{resource: resource, action: action, subreaper: p})
 }
 
-// of returns the living remnants of a resource.
+// The "of" method returns the remnants of a resource whose processes are still running.
 func (l *lingering) of(resource string) []remnant {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,11 +72,13 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 	}}
 }
 
-// runConclusively runs an agent, and returns no result that a remnant could overturn.
+// runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
+// cannot invalidate the result.
 //
-// Remnants are killed only after a successful stop, so that the agent can first shut down a
-// half-started service cleanly. A probe or a demotion fails instead, which leads to a stop. Once the
-// remnants are gone, the agent runs again, because they may have acted after it had looked.
+// Such processes are killed only after a successful stop, so that the agent can first shut down a
+// half-started service cleanly. A probe or a demotion does not kill them. It fails if they keep running,
+// and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
+// may have changed the resource since the first run.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
@@ -102,8 +108,8 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 	return res
 }
 
-// canOverturn reports whether a result says that the resource is stopped or unpromoted, although
-// the remnant could still change that.
+// canOverturn reports whether the leftover processes in r could invalidate a result. That is possible if
+// the result says that the resource is stopped, or says that it is unpromoted after a failed promotion.
 func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
 	switch res.Exit {
 	case agents.OK, agents.Degraded:

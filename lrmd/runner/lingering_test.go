@@ -19,9 +19,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A full file system can leave the journal empty. The test imitates the crash by starting the next
-// executor while the old one is idle.
-func TestFenceAgentIsKilledDespiteAnEmptyJournal(t *testing.T) {
+// The fence agent of a crashed executor must be killed even if a full file system has left the journal
+// empty. The test simulates the crash by starting the next executor while the old one is idle.
+func TestLeftoverFenceAgentIsKilledEvenIfJournalIsEmpty(t *testing.T) {
 	startFenceAgent := func(e *Executor) (died func(ms int) bool) {
 		agent := osexec.CommandContext(t.Context(), "sh", "-c", "echo; sleep 100 & wait")
 		agent.Env, agent.SysProcAttr = append(os.Environ(), e.FenceEnv()...), &syscall.SysProcAttr{Setsid: true}

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// forkingAgent starts a child in its own process group, and exits with 0 when it gets SIGUSR1.
-// The executor does not kill the children of an agent that exits normally.
+// forkingAgent is an agent script that starts a child in the agent's process group. It exits with code 0 on
+// SIGUSR1. That leaves the child running, because the executor does not kill the children of an agent that
+// exits normally.
 const forkingAgent = `#!/bin/sh
 trap 'exit 0' USR1
 while :; do sleep 1000; done >/dev/null 2>&1 &
@@ -24,11 +25,10 @@ echo "$$ $!" >"$OCF_RESKEY_fifo"
 while :; do sleep 0.05; done
 `
 
-// The death of the executor closes the agent's output pipes, so the agent usually dies of SIGPIPE.
-// The next executor must still kill the children of an unfinished start, which could otherwise
-// complete that start after a stop. It must spare every other process. The test imitates the crash
-// with a copy of the journal.
-func TestChildrenOfAnAgentThatDiedWithTheExecutorAreKilled(t *testing.T) {
+// When the executor dies, its agents usually die of SIGPIPE, but their children live on. The next executor
+// must kill the children of an unfinished start action, because they could start the service after a later
+// stop. It must not kill any other process. The test simulates the crash with a copy of the journal.
+func TestOrphanedChildrenOfAgentAreKilledAfterExecutorCrash(t *testing.T) {
 	unchanged := func(line string) string { return line }
 	for name, c := range map[string]orphanCase{
 		"unfinished start":   {action: "start", edit: unchanged, killed: true},

@@ -33,9 +33,10 @@ func kernelBoot() string {
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// markOfNode returns an environment entry that is the same for all executors that use the journal
-// directory. It finds their processes even if a full file system has left the journal empty. The
-// device and inode tell this node from a container in which the directory has the same path.
+// markOfNode returns an environment entry that marks the child processes of every executor that uses this
+// journal directory. With it, those processes can be found even if a full file system has left the journal
+// empty. The entry includes the directory's device and inode numbers, because a container may use the same
+// path.
 func markOfNode(dir string) string {
 	var st syscall.Stat_t
 	_ = syscall.Stat(dir, &st) // The journal has just been opened in this directory.
@@ -59,9 +60,9 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		if !known {
 			origin.Changes = old.Unsettled()
 		}
-		// An agent usually dies of SIGPIPE after the crash, but its children could still complete
-		// the operation. The children of a finished run may be the service itself, and a gap in
-		// the journal may hide the end of a run.
+		// An agent usually dies of SIGPIPE when the executor crashes, but its children could still complete
+		// the operation. Kill them only if the run is known to be unfinished, because the children of a
+		// finished run may be the service itself. If the journal has a gap, that cannot be known.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
 		if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
 			e.cfg.Log.Warn("killed an agent that the previous executor left running", "pid", p.PID)
@@ -75,8 +76,9 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	}
 }
 
-// findAgents searches the process table for the agents of the previous executor. The journal lacks
-// the agents that fence a node and those that were started just before the crash.
+// findAgents searches the process table for the agents of the previous executor. The search is needed
+// because the journal does not record agents that are fencing a node, and may have missed agents that were
+// started just before the crash.
 func findAgents(old journal.State, mark string) map[agents.Process]journal.Origin {
 	ops := slices.Concat(old.Once, old.Recurring, old.Unfinished)
 	var accepted []journal.Origin
@@ -94,8 +96,8 @@ func findAgents(old journal.State, mark string) map[agents.Process]journal.Origi
 	return origins
 }
 
-// originOf returns the origin of a process with the given arguments and environment. It returns
-// false if the process neither fences a node nor runs the agent for any of the operations.
+// originOf determines from a process's arguments and environment which resources the process may change. It
+// returns false unless the process is fencing a node or running the agent for one of the given operations.
 func originOf(ops []queue.Pending, args, env []string) (origin journal.Origin, ok bool) {
 	if isFencing(args, env) {
 		return origin, true

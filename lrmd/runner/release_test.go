@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-func TestReleaseRemembersPossiblyRunningResources(t *testing.T) {
+func TestExecutorRemembersActiveResourcesAfterHistoryIsDeleted(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	d.Answer("stop", agents.Result{})

@@ -61,6 +61,6 @@ func (e *Executor) reapStuck() {
 		e.apply(e.core.Unblock(e.cfg.Clock.Now(), name))
 	}
 	if len(free) > 0 {
-		e.rewrite() // the journal has no record for the end of a block
+		e.rewrite() // Rewrite the journal, because it has no record type for unblocking a resource.
 	}
 }

@@ -24,7 +24,7 @@ func TestHelperLooksUpADirectoryInASecondThread(*testing.T) {
 	if dir == "" {
 		return
 	}
-	for range 2 { // At most one of the goroutines gets the main thread.
+	for range 2 { // Start two goroutines, so that at least one runs outside the main thread.
 		go func() {
 			runtime.LockOSThread()
 			if syscall.Gettid() != os.Getpid() {
@@ -36,7 +36,8 @@ func TestHelperLooksUpADirectoryInASecondThread(*testing.T) {
 	time.Sleep(time.Hour) // This helper process waits to be killed.
 }
 
-// An interruptedClass kills its running agents when the channel is closed, as a timeout would.
+// An interruptedClass is an agent class that kills its running agents when its interrupt channel is closed.
+// This simulates a timeout.
 type interruptedClass struct {
 	classes.Class
 	interrupt chan struct{}
@@ -52,7 +53,7 @@ func (c interruptedClass) Run(ctx context.Context, req agents.Request) agents.Re
 	return c.Class.Run(ctx, req)
 }
 
-func TestEveryUnkillableCommandOfAnAgentBlocksItsResource(t *testing.T) {
+func TestResourceIsBlockedIfAnyProcessOfItsAgentIsUnkillable(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}
@@ -106,7 +107,7 @@ while :; do sleep 0.05; done
 `
 
 // The test imitates the crash with a copy of the journal.
-func TestCommandsInTheirOwnGroupAreKilledAfterACrash(t *testing.T) {
+func TestCommandsInOtherProcessGroupsAreKilledAfterExecutorCrash(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "Group", groupingAgent)
 	cfg := config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()}))
@@ -130,7 +131,8 @@ func TestCommandsInTheirOwnGroupAreKilledAfterACrash(t *testing.T) {
 	}
 	next := cfg
 	next.Dir = copyJournal(t, cfg.Dir, func(line string) string { return line })
-	// If a signal killed the agent, the old executor would kill the command itself.
+	// Make the agent exit normally. If it died from a signal, the old executor would kill the agent's
+	// command, and the new executor would not be tested.
 	_ = syscall.Kill(pids[0], syscall.SIGUSR1)
 	if _, err := w.Next(t.Context()); err != nil {
 		t.Fatal(err)

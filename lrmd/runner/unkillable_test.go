@@ -123,9 +123,9 @@ func installAgent(t *testing.T, dir, name, script string) {
 	}
 }
 
-// After any number of restarts, an unkillable start blocks only its own resource, and an
-// unkillable monitor blocks nothing.
-func TestUnkillableAgentBlocksOnlyItsOwnResourceAfterARestart(t *testing.T) {
+// A start action that cannot be killed must block only its own resource, and a monitor that cannot be
+// killed must block nothing. Both must remain true however often the executor restarts.
+func TestUnkillableAgentBlocksOnlyItsOwnResourceAfterExecutorRestart(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}

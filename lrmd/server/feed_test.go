@@ -14,8 +14,9 @@ import (
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
 
-// The other nodes allow one second from the controller's decision until the watchdog is fed, and the
-// controller cancels its call after that time. An executor that was paused finds such a call later.
+// The other nodes assume that the watchdog is fed within one second of the controller's decision to feed
+// it, so the controller cancels its call after one second. An executor that was paused may receive the call
+// later than that, and must ignore it.
 func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 	var s service
 	s.power.Feed = func(time.Duration) (string, error) {
@@ -27,7 +28,8 @@ func TestCanceledCallDoesNotFeedTheWatchdog(t *testing.T) {
 	_, _ = s.Feed(ctx, &lrmdv1.FeedRequest{Timeout: durationpb.New(5 * time.Second)}) // nobody receives the answer
 }
 
-// A paused executor may handle a request before it reads the cancellation.
+// An executor that was paused may handle a request before it learns that the call was canceled. It must
+// therefore check the deadline in the request.
 func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
 	for _, tt := range []struct {
 		timeout, left time.Duration

@@ -93,9 +93,9 @@ func (s *service) Reset(context.Context, *lrmdv1.ResetRequest) (*lrmdv1.ResetRes
 	return &lrmdv1.ResetResponse{}, s.power.Reset()
 }
 
-// isLate reports whether a request is too old to feed the watchdog. A late feed would postpone a reset
-// that the other nodes are waiting for. The context alone cannot show that, because gRPC counts its
-// timeout from when the request is read.
+// isLate reports whether a request is too old to feed the watchdog. A late feed would postpone a reset that
+// the other nodes are waiting for. Checking ctx is not enough, because gRPC starts the server's timeout
+// only when the request is read.
 func isLate(ctx context.Context, deadline *durationpb.Duration) bool {
 	return ctx.Err() != nil || deadline != nil && clock.Boottime().Now() > deadline.AsDuration()
 }
