@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// An alert that selects only node events is still told about a discarded configuration,
-// although the cluster reports that as an attribute event.
+// The cluster reports a discarded configuration as an attribute event. An alert must receive that event even if it
+// selects only node events.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

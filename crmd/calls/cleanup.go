@@ -65,8 +65,8 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A cleanupTarget is a target of a cleanup. For a remote node, the remote field holds its name,
-// and Node is the cluster node that holds the connection.
+// A cleanupTarget is a node on which a cleanup runs. If that is a remote node, the remote field is its name, and the
+// embedded Node is the cluster node that holds its connection.
 type cleanupTarget struct {
 	*peer.Node
 	remote string
@@ -92,8 +92,8 @@ func (b *Book) onlineTargets(name string) []cleanupTarget {
 	})
 }
 
-// clearShutdownLocks handles a cleanup on an offline node. Such a cleanup can only clear the
-// shutdown locks that tie resources to the node.
+// clearShutdownLocks handles a cleanup on an offline node. It removes the shutdown locks of the named resources,
+// because nothing else can be cleaned up on such a node.
 func (b *Book) clearShutdownLocks(ev step.Cleanup, names []string) error {
 	uuid := attrs.NodeID(b.Root, ev.Req.Node)
 	names = slices.DeleteFunc(names, func(rsc string) bool { return !history.Locked(b.HistoryOf(uuid, rsc)) })

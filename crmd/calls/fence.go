@@ -44,8 +44,8 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	return nil
 }
 
-// DCChanged resends the pending fencing requests to the new DC. A request to reboot a node fails
-// instead if the node has rebooted meanwhile, because the new DC would apply it to the new boot.
+// DCChanged resends the pending fencing requests to the new DC. It fails a reboot request instead if the target has
+// rebooted since the request was made. The new DC would otherwise reboot the target a second time.
 func (b *Book) DCChanged() {
 	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
 		call := b.fences[id]

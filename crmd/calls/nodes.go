@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// removeNode tells all controllers to forget a node that has permanently left the cluster. The reply waits
-// for the delivery of that message, because this node may already be cut off without knowing it.
+// removeNode tells all controllers to forget a node that has permanently left the cluster. The reply is sent only after
+// the group has delivered that message. Until then, this node cannot know whether the others can hear it.
 func (b *Book) removeNode(ev step.RemoveNode) error {
 	if err := b.checkOutsideRing(ev.Node); err != nil {
 		return err
@@ -51,7 +51,8 @@ func (b *Book) RemovalDelivered(node string) {
 	}
 }
 
-// failRemovals fails the pending removals, because a controller has left without hearing of them.
+// failRemovals fails all pending calls to remove a node. Call it when a controller leaves the group, because that
+// controller has missed the removal messages.
 func (b *Book) failRemovals(gone *peer.Node) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		b.reply(t, fmt.Errorf("%w: %s left the cluster during the removal of %s; repeat the command on a node with quorum",

@@ -91,7 +91,7 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// requireNodeName wraps a call's handler in a check that rejects an empty node name.
+// requireNodeName returns the handler begin if the node name is set, and otherwise a handler that returns an error.
 // Without this check, an empty name would mean all nodes.
 func requireNodeName(node string, begin func() error) func() error {
 	if node != "" {

@@ -14,11 +14,11 @@ import (
 // maxBatchSize is the size in bytes at which a batch of writes stops growing.
 const maxBatchSize = 64 << 10
 
-// batchWrites builds a batch from a CIB write and the operation records queued
-// directly behind it. It returns the tokens of the added writes.
+// batchWrites combines a CIB write of operation records with the similar writes that are queued directly behind it. It
+// returns the combined write and the tokens of the writes that it added.
 //
-// Batching helps a busy cluster, because every node has to apply every write. A batch
-// never overwrites a result that the DC has not seen yet.
+// Batching helps a busy cluster, because every node has to apply every write. A batch has at most one result for each
+// resource, because a later record could overwrite that result before the DC has seen it.
 func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {

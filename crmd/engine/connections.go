@@ -86,8 +86,8 @@ func (e *Engine) deliver(ev messaging.Event) {
 	}
 }
 
-// runSender multicasts the queued messages in order. Dropping a message that cannot be sent
-// is safe, because the state machine starts over after the group connection has ended.
+// runSender multicasts the queued messages in order. It drops a message if the group connection has ended. That is
+// safe, because the state machine then rejoins the group from the beginning.
 func (e *Engine) runSender(ctx context.Context) {
 	for {
 		m, ok := e.sends.pop(ctx)
@@ -195,8 +195,8 @@ func (e *Engine) applyPatchset(v cib.Version, diff *etree.Element, again context
 	return step.CIBChanged{Root: next, Version: v, Patch: diff}
 }
 
-// maxWriteRetries is how often a write is retried while the CIB refuses it temporarily. A limit
-// is needed because a disk may stay full for days. After the last retry, the controller
+// maxWriteRetries is how many times a write is retried while the CIB refuses it with a temporary error. A limit is
+// needed because such an error, for example a full disk, may last for days. After the last retry, the controller
 // continues without the write and repairs the CIB later.
 const maxWriteRetries = 20
 
@@ -245,8 +245,8 @@ func (e *Engine) runWriter(ctx context.Context) {
 	}
 }
 
-// isDurable reports whether an action is a write that waits for the disks. Retrying it while a disk
-// is full would hold up the operation results that are queued behind it.
+// isDurable reports whether an action is a CIB write that must reach the replicas' disks before it succeeds. Such a
+// write is not retried while a disk is full, because that would delay the operation results queued behind it.
 func isDurable(a step.Action) bool {
 	w, ok := a.(step.Write)
 	return ok && w.Durable

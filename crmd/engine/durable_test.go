@@ -20,8 +20,8 @@ func (memoryOnlyStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{}, &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade, Msg: "Change is in effect, but too few nodes could store it"}
 }
 
-// A node disarms its watchdog once the retraction of its self-fencing record has succeeded. The
-// write must therefore fail if the CIB could not store it.
+// A self-fencing record tells the other nodes that they can rely on a node's watchdog. The node disarms the watchdog as
+// soon as the write that retracts this record succeeds. That write must therefore fail unless it is on disk.
 func TestDurableWriteFailsIfItIsNotStored(t *testing.T) {
 	e := &Engine{
 		cfg: Config{Store: memoryOnlyStore{}, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}, ctx: t.Context(),

@@ -64,10 +64,10 @@ type Config struct {
 	Policy pengine.Engine
 	Engine transition.Engine
 	Fencer Fencer
-	// Vouch tells the executor whether the node may keep running without its SBD disks. It returns the name of the
-	// program that watches those disks.
+	// Vouch tells the executor whether the node may keep running if it loses its SBD disks. It returns the
+	// name of the program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
-	// KeepLease stores the lease for the next controller of this boot. It may be nil.
+	// KeepLease saves the watchdog lease, so that a restarted controller can continue it. KeepLease may be nil.
 	KeepLease func(step.Lease)
 	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
 	// watchdog.
@@ -404,8 +404,8 @@ func (e *Engine) sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// awaitWrites waits until the queued CIB writes are done. If the result of this node's last stop
-// were lost, the others would believe that the resource is still active and fence the node.
+// awaitWrites waits until the queued CIB writes are done, before the node leaves. One of them may be the result of a
+// stop. Without that result, the other nodes would consider the resource active and fence this node.
 func (e *Engine) awaitWrites() {
 	limit := e.cfg.Clock.NewTimer(stopTimeout)
 	defer limit.Stop()
@@ -422,8 +422,8 @@ func (e *Engine) awaitWrites() {
 func (e *Engine) leaveGroup(cause error) {
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
-	// Resources that stay active in maintenance mode may be changed by hand before the node rejoins. The next
-	// controller must therefore find an empty history, so that the resources are probed.
+	// In maintenance mode, resources stay active after the node has left, and may be changed by hand before it rejoins.
+	// Clear the executor's history, so that the next controller has them probed.
 	soon, done := context.WithTimeout(ctx, stopTimeout/2)
 	if err := e.cfg.Exec.Forget(soon, ""); err != nil {
 		e.cfg.Log.Warn("cannot clear the executor's history", "error", err.Error())

@@ -37,9 +37,9 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
-// As returns a controller that checks access for the given user. If there is no engine
-// yet, the returned controller reports the starting state forever. This keeps the user
-// from getting unchecked access once the engine exists.
+// As returns a controller that checks access for the given user. If there is no engine yet, the returned controller
+// keeps reporting that it is starting, even after the engine has been set. Forwarding its calls to the engine would
+// bypass the access checks.
 func (l *Lazy) As(u acl.User) crmd.Controller {
 	if e := l.e.Load(); e != nil {
 		return e.As(u)

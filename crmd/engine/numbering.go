@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// newRequestNumberer returns a function that gives each CIB write a unique request ID, so that
-// the write can be resent safely. It also sets HeldOnly unless the write must be durable, so
-// that recovery never waits for a write to reach a disk.
+// newRequestNumberer returns a function that gives each CIB write a unique request ID, so that the write can be resent
+// safely. Unless a write must be durable, the function also sets its HeldOnly flag. The CIB then acknowledges the write
+// from memory, so recovery does not wait for a disk.
 func newRequestNumberer() func(step.Action) step.Action {
 	run, n := rand.Text(), 0
 	return func(a step.Action) step.Action {

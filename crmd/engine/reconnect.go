@@ -14,11 +14,10 @@ const (
 	messagingPolls = 200
 )
 
-// awaitMessaging sleeps before the given attempt to reach the messaging daemon. It returns false if
-// ctx is done first.
+// awaitMessaging sleeps before the given attempt to reach the messaging daemon. It returns false if ctx is done first.
 //
-// An exponential backoff would notice the daemon's return late, by as much as the absence itself.
-// That time counts against the deadline after which a node without fencing stops its resources.
+// The first attempts use a short, fixed interval. With exponential backoff, it could take twice the length of an outage
+// to reconnect. That matters if fencing is disabled, because the node stops its resources unless it reconnects quickly.
 func (e *Engine) awaitMessaging(ctx context.Context, attempt int) bool {
 	if attempt < messagingPolls {
 		return e.sleep(ctx, messagingPoll)

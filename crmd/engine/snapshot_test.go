@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A slowSnapshotExecutor accepts operations at once, while its empty snapshot is still on its way.
+// A slowSnapshotExecutor accepts operations at once, but delays its snapshot. The snapshot is empty.
 type slowSnapshotExecutor struct {
 	lrmd.Executor
 	arrives chan struct{}
@@ -34,8 +34,9 @@ func (emptyWatch) Snapshot() lrmd.Snapshot                   { return lrmd.Snaps
 func (emptyWatch) Next(context.Context) (lrmd.Result, error) { return lrmd.Result{}, lrmd.ErrClosed }
 func (emptyWatch) Close() error                              { return nil }
 
-// The core takes an accepted operation for lost if the snapshot of a new executor lacks it.
-func TestAnswerDoesNotOvertakeAnOlderSnapshot(t *testing.T) {
+// The core considers an accepted operation lost if it is missing from a new executor's snapshot. A snapshot that was
+// taken before the operation must therefore reach the core before the acceptance does.
+func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
 		e := New(Config{

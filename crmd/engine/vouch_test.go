@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A report lets a node without SBD disks feed its watchdog, so its deadline counts from the decision.
-func TestReportToTheSBDWatcherExpiresAfterTheDecision(t *testing.T) {
+// The controller's report to the SBD watcher allows a node that has lost its SBD disks to feed its watchdog. The
+// deadline for delivering the report must therefore count from the core's decision, not from the time of sending.
+func TestSBDReportDeadlineCountsFromDecisionTime(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			var left time.Duration

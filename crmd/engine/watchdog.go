@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// feedLimit limits the time from the decision to feed the watchdog until the watchdog is
-// fed.
+// feedLimit is the longest time allowed between the core's decision to feed the watchdog and the actual feeding.
 const feedLimit = time.Second
 
 func (e *Engine) feed(x step.Feed) {
@@ -83,7 +82,7 @@ func (e *Engine) vouch(x step.Vouch) {
 	defer cancel()
 	if x.Sound {
 		st, err := e.cfg.Bus.Status(ctx)
-		// A ring that is still forming may end up without this node.
+		// Require an operational ring, because a ring that is still forming may end up without this node.
 		x.Sound = err == nil && st.View.Quorate && st.State == "operational"
 	}
 	watcher, err := e.cfg.Vouch(ctx, lrmd.Standing{Sound: x.Sound, Slot: x.Slot})

@@ -26,8 +26,8 @@ type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
-	// The turn channel is a lock. It is held while a snapshot is fetched and posted, so that the core
-	// never learns of an accepted operation before it gets a snapshot that is older than the operation.
+	// The turn channel is used as a lock. It is held while a snapshot is fetched and passed to the core. Otherwise the
+	// core could learn that an operation was accepted, and then get an older snapshot that lacks it.
 	turn chan struct{}
 }
 

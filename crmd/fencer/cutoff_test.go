@@ -14,7 +14,7 @@ import (
 
 // An unfencing device must run "off" instead of "reboot". A reboot ends with "on", so a node that
 // is still running would regain access to its disks.
-func TestRebootOnlyCutsOffWithAnUnfencingDevice(t *testing.T) {
+func TestUnfencingDeviceTurnsRebootIntoOff(t *testing.T) {
 	for name, c := range map[string]struct {
 		provides, automatic bool
 		want                string

@@ -29,8 +29,8 @@ type Agents interface {
 type Fencer struct {
 	Class Agents
 	Clock clock.Clock
-	// Node is the name of this node. Some actions may run only on the target itself. If
-	// Node is empty, that restriction is not checked.
+	// Node is the name of this node. It is used to refuse actions that only the target itself may run. If Node is
+	// empty, that check is skipped.
 	Node string
 
 	mu    sync.Mutex
@@ -79,8 +79,8 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 	return resultError(res, "device %s: %s of %s: %s", d.ID, action, target, describeResult(res))
 }
 
-// remap returns the action that the agent runs. A device that only cuts nodes off must not run "reboot", which
-// would restore the access of a machine that is still running.
+// remap translates a requested action into the one that the agent runs. For a device that only cuts off a node's
+// access, "reboot" becomes "off". A reboot would restore the access while the machine is still running.
 func (j *job) remap(action string) string {
 	if action == "reboot" && j.device.Options.Verb(action) == action && (j.device.Unfences || j.info.OnAutomatic) {
 		return "off"

@@ -204,8 +204,7 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 	}
 }
 
-// The agent registers the key of the machine that runs it. If a node other than the target
-// ran the agent, that node would unfence itself instead.
+// The agent unfences whichever machine runs it, by registering that machine's key. It must therefore run on the target.
 func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// A new DC accepts the success of an abandoned fencing operation under two conditions. The device
-// must form a whole fencing level. The DC must also know that the target did not reboot before the
-// device reset it.
+// A former DC left a fencing operation unfinished, and its device then succeeds. The new DC accepts that success only
+// if the device is the only one in its level, and the target is known not to have rebooted before the device acted.
 func TestNewDCAcceptsOnlyConclusiveAbandonedFencing(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {

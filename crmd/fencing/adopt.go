@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// inheritedOpTimeout is how long a former DC's operation stays open, so that the requester
-// has time to ask again.
+// inheritedOpTimeout is how long a new DC keeps an unstarted operation of the former DC open, so that the requester has
+// time to repeat the request.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag dates a device's action so early that only the boot ID can show that the target has not rebooted since.
+// unknownLag is subtracted from the time of a device run if it is unknown when the device acted. The run then seems so
+// old that only the boot ID can prove that the target has not rebooted since.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
@@ -37,8 +38,8 @@ func (c *Coordinator) Adopt(
 			req.dropped = clientLeftWhy
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// Assume that the target's absence was the only reason for the request. If the former
-			// DC had a second reason, the next scheduler run requests fencing again.
+			// The reason for this request is unknown, so assume that it ends when the reason for the equivalent
+			// operation does. If the assumption is wrong, the next scheduler run requests the fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.joined = append(o.joined, req)
@@ -59,9 +60,9 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// awaitAbandoned waits for the last run that this node has seen of an abandoned operation. Operations are abandoned
-// when two partitions merge: one DC steps down and leaves its operations unfinished. This covers the runs that
-// their nodes do not report with a boot ID. Requests from clients are skipped, because clients repeat them.
+// awaitAbandoned waits for the last known device run of an abandoned operation. An operation is abandoned when two
+// partitions merge and its DC steps down. Runs that a node reports with a boot ID are handled by adoptReported; this
+// method covers the others. It skips operations that a client requested, because clients repeat their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	if tries := c.log.attemptsOf(e.ID); len(tries) > 0 && req.isFromCluster() {
@@ -69,15 +70,13 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	}
 }
 
-// awaitRun waits for a fence device that another DC has started. If the device succeeds, the target does
-// not have to be fenced a second time. If it fails, the operation continues only for requests that have joined it.
+// awaitRun waits for a fence device that another DC has started, so that the target is not fenced twice. If the device
+// fails, the operation continues only if another request has joined it meanwhile. A success from before this DC took
+// over is accepted too, unless the target may have been alive since then.
 //
-// The device may have succeeded before this DC took over. That result is accepted too, unless the
-// target may have been alive since then.
-//
-// The device must form a whole fencing level, and the target's boot ID must be known. The
-// device must also power off or reset the target. Cutting the target off from storage is
-// not enough, because the other DC may have restored the access.
+// The method does nothing unless three conditions hold. The device is the only one in its fencing level. The target is
+// known not to have rebooted. The device powers off or resets the target; cutting off storage is not enough, because
+// the other DC may have restored the access.
 func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
 	if req.Action == "on" || run.Action != req.Action || c.Busy(req.Target) || m.now >= run.overdue {
 		return
@@ -96,7 +95,7 @@ func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels f
 	o := c.begin(m, req, slices.Concat(all[at:at+1], all[:at], all[at+1:]))
 	first := o.levels[0]
 	c.resume(m, o, []attempt{run})
-	clear(first.tried) // The node may withdraw the other DC's order, which says nothing about the device.
+	clear(first.tried) // Allow a retry on the same node, which may refuse the run only because another DC ordered it.
 }
 
 func requestOf(e Event, timeout time.Duration) Request {
@@ -111,7 +110,7 @@ func requestOf(e Event, timeout time.Duration) Request {
 func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {
-		// This node has missed the runs that switched the target off, so the target may have booted since.
+		// This node saw only the final "on" of a reboot, and missed the "off". The target may have booted since.
 		o.bootIDSetAt -= unknownLag
 	}
 	for _, t := range tries {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// A new DC continues a fencing whose only cause was a loss of quorum. It tries no further node once
-// quorum has returned.
-func TestAdoptedSelfFencingEndsWhenQuorumReturns(t *testing.T) {
+// A new DC takes over a fencing operation whose only cause was a loss of quorum. If the device fails after quorum has
+// returned, the DC must not retry it from another node.
+func TestNewDCStopsRetryingFencingWhenQuorumReturns(t *testing.T) {
 	for _, quorate := range []bool{false, true} {
 		log := NewLog()
 		log.Record(0, Event{ID: "op", Target: "n1", Action: "off", Client: Controller + ".2", Origin: "n2", State: StatePending})

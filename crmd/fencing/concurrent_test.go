@@ -18,7 +18,7 @@ func succeedAll(c *Coordinator, runs []Run, runners []Runner) (done []string) {
 	return done
 }
 
-func TestRebootDoesNotUndoALaterPowerOff(t *testing.T) {
+func TestRebootDoesNotUndoLaterPowerOff(t *testing.T) {
 	levels, runners := parseLevels("a,b"), []Runner{{Name: "n2"}}
 	c := NewLog().Coordinator(ids("run"))
 	runs := c.Start(0, time.Time{}, Request{ID: "1", Target: "n1", Action: "reboot", Client: Controller + ".2"}, levels, runners).Runs
@@ -33,7 +33,7 @@ func TestRebootDoesNotUndoALaterPowerOff(t *testing.T) {
 	}
 }
 
-func TestUnfencingDoesNotShareAClientsPowerOn(t *testing.T) {
+func TestPowerOnByClientDoesNotReplaceUnfencing(t *testing.T) {
 	levels, runners := [][]Device{{{ID: "ipmi"}}, {{ID: "disk", Unfences: true}}}, []Runner{{Name: "n2"}}
 	for client, want := range map[string][]string{"stonith_admin": {"ipmi:on", "disk:on"}, Controller + ".1": {"disk:on"}} {
 		c := NewLog().Coordinator(ids("run"))
@@ -46,7 +46,7 @@ func TestUnfencingDoesNotShareAClientsPowerOn(t *testing.T) {
 	}
 }
 
-func TestRetriedRebootDoesNotUndoALaterPowerOff(t *testing.T) {
+func TestRetriedRebootDoesNotUndoLaterPowerOff(t *testing.T) {
 	for _, actions := range [][]string{{"reboot", "off"}, {"off", "reboot", "off"}} {
 		device := Device{ID: "a"}
 		device.Options.ActionLimit = -1

@@ -37,8 +37,8 @@ type Request struct {
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
 
-	// dropped says why nobody waits for the request any longer, or is "". Such a request gets the result of a
-	// level that has begun, but begins no other.
+	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. A fencing level that
+	// has begun is completed for a dropped request, but no new level is started.
 	dropped string
 }
 
@@ -48,9 +48,9 @@ func (r Request) isFromCluster() bool { return strings.HasPrefix(r.Client, Contr
 // isClientPowerOff reports whether a client has asked for the machine to be switched off.
 func (r Request) isClientPowerOff() bool { return r.Action == "off" && !r.isFromCluster() }
 
-// isForOutage reports whether a controller has asked for its own node to be fenced. It does
-// that only when one of the node's daemons is unusable. Such a request has the plain
-// client name [Controller], whereas a DC appends its node ID to that name.
+// isForOutage reports whether a controller has asked for its own node to be fenced, which it does only when a local
+// daemon is unusable. Such a request is recognized by its client name, which is exactly [Controller]. In a DC's
+// requests, that name is followed by a node ID.
 func (r Request) isForOutage() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
@@ -63,7 +63,7 @@ type Runner struct {
 	Born time.Duration
 }
 
-// A Run is an order for a node to run a device.
+// A Run is a command that tells a node to run a fence device.
 type Run struct {
 	ID, Op                string
 	Node                  string
@@ -91,7 +91,7 @@ type Output struct {
 type Coordinator struct {
 	// Observe, if set, returns what is currently known about a target.
 	Observe func(target string) Target
-	// Standing, if set, returns whether this partition may act for the whole cluster.
+	// The Standing function, if set, returns whether this partition may act for the whole cluster.
 	Standing func() Standing
 
 	log   *Log
@@ -116,8 +116,9 @@ type callContext struct {
 	out     *Output
 }
 
-// Start begins an operation. It tries the devices in levels (see [Levels]) on the given runners. If an equivalent
-// operation is in progress, the request shares that operation's result.
+// Start begins a fencing operation. The operation tries one level of devices after another (see [Levels]), and runs the
+// devices on the nodes listed in runners. If an equivalent operation is already in progress, the request shares its
+// result instead.
 func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, levels [][]Device, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
@@ -195,7 +196,7 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 		switch {
 		case !strings.EqualFold(o.req.Target, req.Target):
 		case req.isClientPowerOff() && o.req.Action == "reboot":
-			found = nil // The reboot would undo an earlier operation.
+			found = nil // Do not join an earlier power-off, because this reboot would undo it.
 		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req):
 			found = o
 		}
@@ -203,8 +204,8 @@ func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
 	return found
 }
 
-// satisfies reports whether the action of r does what another request for the same target needs. A client's
-// "on" may use only a power switch, so it does not satisfy the cluster's need to unfence a node.
+// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request does
+// not fulfill the cluster's request to unfence a node, because it might only turn on the power.
 func (r Request) satisfies(other Request) bool {
 	switch {
 	case !other.isFromCluster():
@@ -215,9 +216,9 @@ func (r Request) satisfies(other Request) bool {
 	return r.Action != "on"
 }
 
-// recentSuccess returns a successful result if the target has just been fenced. It applies
-// only to the cluster's own requests. The cluster can make such a redundant request while
-// the earlier result is still in transit.
+// recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can make such
+// a redundant request because the group has not delivered the earlier result yet. Requests from clients never reuse a
+// result.
 func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	if !req.isFromCluster() || req.Action == "on" {
 		return Event{}, false
@@ -232,9 +233,8 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// advance advances an operation in one of four ways. It runs the current step on
-// the best untried node, waits for another agent, moves to the next level, or finishes the
-// operation.
+// advance takes the next step in an operation. It does one of four things: it runs the current step on the best node
+// that has not tried it, waits for another agent, moves to the next level, or finishes the operation.
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
@@ -321,7 +321,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
 	if r.Action == "on" {
-		// A fencing may be requested before the group has delivered this order.
+		// Record the "on" now, because a fencing may be requested before the group delivers this run to the log.
 		c.log.noteSwitchOn(m.now, switchOn{r.ID, r.Device.ID, r.Target, o.deadline - m.now, o.deadline})
 	}
 	m.out.Runs = append(m.out.Runs, r)
@@ -370,8 +370,8 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost handles a node that has left. It drops the requests of the node's clients, and fails the node's device
-// runs, except for those that are in doubt; see [Log.Interrupted].
+// Lost handles the departure of a node. It drops the requests of the clients on that node. It also fails the devices
+// that the node was running, unless the node is expected to return; see [Log.Interrupted].
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
@@ -444,8 +444,8 @@ func (c *Coordinator) Running() bool {
 	return slices.ContainsFunc(c.sortedOps(), func(o *op) bool { return o.runID != "" })
 }
 
-// Endangers reports whether a fence device is still running against a target that has
-// rebooted since the request. The device may still take the rebooted node down.
+// Endangers reports whether a fence device is still running although its target has rebooted since the request. Such a
+// device could still shut down the newly booted node.
 func (c *Coordinator) Endangers(target string) bool {
 	for _, o := range c.ops {
 		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.hasEscaped(callContext{}, o) {

@@ -5,8 +5,8 @@ package fencing
 
 import "strings"
 
-// NoteShutdown records that a node's controller has exited in an orderly way. If the node is being
-// fenced for its absence, it must have returned first, so that reason has ended.
+// NoteShutdown records that a node's controller has exited cleanly. A clean exit proves that the node had returned to
+// the cluster. Its earlier absence is therefore no longer a reason for any pending fencing.
 func (l *Log) NoteShutdown(target string) {
 	marked := map[string]bool{}
 	for _, e := range l.pendingOps() {
@@ -15,8 +15,8 @@ func (l *Log) NoteShutdown(target string) {
 	l.beforeShutdown = marked
 }
 
-// ShutDownSinceRequest reports whether a node is being fenced, and has shut down after all of the
-// requests were announced.
+// ShutDownSinceRequest reports whether a node has shut down cleanly since the latest pending request to fence it was
+// announced. It returns false if no such request is pending.
 func (l *Log) ShutDownSinceRequest(target string) bool {
 	found := false
 	for _, e := range l.pendingOps() {

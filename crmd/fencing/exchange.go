@@ -10,11 +10,10 @@ import (
 	"strings"
 )
 
-// Nodes that were partitioned or started at different times have seen different fencing
-// operations. They exchange those operations so that all nodes show the same history. An
-// operation learned this way is never taken as proof that a node is down. Apart from being
-// shown, it has only one effect: a node may reset itself when it learns that a device has
-// cut it off.
+// Nodes that were partitioned or started at different times have seen different fencing operations. They exchange those
+// operations so that all nodes show the same history. An operation learned this way is for display, and is never taken
+// as proof that a node is down. Its only other effect is that a node may reset itself when it learns that a device has
+// cut off its storage access.
 
 // Hear records finished operations that another node has reported.
 func (l *Log) Hear(events []Event) {

@@ -56,7 +56,7 @@ type Attempt struct {
 	Timeout, Delay               time.Duration
 	IfAbsent, IfUnusable         bool // see [Run]
 	IfNoQuorum                   bool // see [Run]
-	// Lag is the longest time for which the order may have been waiting to be read by this node.
+	// Lag is an upper bound on how long the DC's message about this run waited before this node read it.
 	Lag time.Duration
 }
 
@@ -75,22 +75,22 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
-	// isLost is set if the answer was only assumed, because the node left.
+	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is the time by which the node has to return, or 0; see [Log.Interrupted].
+	// doubtUntil is the deadline for an absent node to return and report this run, or 0; see [Log.Interrupted].
 	doubtUntil time.Duration
 	// isOutdated is set if the target may have been alive since the device
 	// answered.
 	isOutdated bool
-	// predatesGap is set if a quorum may have existed without this node since the order.
+	// predatesGap is set if other nodes may have had quorum without this node at some time after the run was ordered.
 	predatesGap bool
 }
 
 // earliest returns a time before which the device cannot have acted.
 func (a attempt) earliest() time.Duration { return a.began - a.Lag }
 
-// A backoffKey is either the fencing or the unfencing of a target. The two have separate
-// backoffs, so that failures to unfence a node never delay its fencing.
+// A backoffKey identifies a backoff by its target and by whether it applies to fencing or unfencing. The two are
+// separate so that failures to unfence a node never delay its fencing.
 type backoffKey struct {
 	target string
 	on     bool
@@ -126,9 +126,9 @@ type Log struct {
 	switchOns []switchOn
 	// results holds the latest results, so that a repeated request is answered and not executed again.
 	results []Event
-	// beforeShutdown holds the IDs of the pending operations whose target has shut down since.
+	// beforeShutdown holds the IDs of the pending operations that were announced before their target shut down.
 	beforeShutdown map[string]bool
-	// lastPredatesGap holds, for each target, what [Log.PredatesMissedQuorum] said about its latest success.
+	// lastPredatesGap stores the result of [Log.PredatesMissedQuorum] for each target's latest successful fencing.
 	lastPredatesGap map[string]bool
 }
 
@@ -137,7 +137,7 @@ func NewLog() *Log {
 	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}, lastPredatesGap: map[string]bool{}}
 }
 
-// Began records that a node was ordered to run a device.
+// Began records the DC's command to a node to run a fence device.
 func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
@@ -170,7 +170,7 @@ func (l *Log) Ended(a Answer) {
 func (l *Log) Outdate(target string) {
 	l.reported = withoutSuccesses(l.reported, target)
 	if target != "" {
-		l.own = withoutSuccesses(l.own, target) // Otherwise the reports' boot IDs decide; see [RunReport].
+		l.own = withoutSuccesses(l.own, target) // With no target, own runs stay; the DC checks their boot IDs.
 	}
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
@@ -179,9 +179,8 @@ func (l *Log) Outdate(target string) {
 	}
 }
 
-// OrderedAt returns the time of the first order to run a device for an unfinished fencing
-// operation. The boolean result is false if this node has seen no such order, or if the order was
-// for unfencing.
+// OrderedAt returns when the first device run of a fencing operation was ordered. The boolean result is false if this
+// node knows of no such run, or if that run is an "on" action.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	tries := l.attemptsOf(op)
 	if len(tries) == 0 || tries[0].Action == "on" {
@@ -303,8 +302,8 @@ func (l *Log) resultOf(id string) (Event, bool) {
 	return Event{}, false
 }
 
-// endOf is like resultOf, but also finds an operation that the history shows as abandoned. The DC's history
-// tells the requester that such an operation has failed, so the DC must not run it after all.
+// endOf is like resultOf, but also returns an operation that the history shows as abandoned. The requester of such an
+// operation sees it as failed, so the DC must not run it later.
 func (l *Log) endOf(id string) (Event, bool) {
 	if e, ok := l.resultOf(id); ok {
 		return e, true

@@ -5,8 +5,8 @@ package fencing
 
 import "strings"
 
-// NoteMissedQuorum records that a quorum may have existed without this node until now. The target of any
-// device run that was ordered so far may have rejoined that quorum.
+// NoteMissedQuorum records that other nodes may have had quorum without this node until now. A node that was fenced
+// earlier may have rejoined them unnoticed, so all device runs ordered so far are marked as unreliable.
 func (l *Log) NoteMissedQuorum() {
 	l.Outdate("")
 	for i := range l.attempts {
@@ -14,9 +14,11 @@ func (l *Log) NoteMissedQuorum() {
 	}
 }
 
-// PredatesMissedQuorum reports whether a successful fencing was ordered before the last call of
-// [Log.NoteMissedQuorum]. Call it before [Log.Record], and for all results in their order: a request that
-// has joined an operation has no device runs of its own, so it takes the answer for that operation.
+// PredatesMissedQuorum reports whether a successful fencing was ordered before the last call of [Log.NoteMissedQuorum].
+//
+// Call it for every result, in order, before passing the result to [Log.Record]. The order matters for a request that
+// joined another operation. Such a request has no device runs of its own, so the method repeats the answer that it gave
+// for that operation.
 func (l *Log) PredatesMissedQuorum(e Event) bool {
 	if e.State != StateSuccess || e.Action == "on" {
 		return false

@@ -37,12 +37,12 @@ type op struct {
 	number      int // orders the operations by age
 	began       time.Duration
 	bootIDSetAt time.Duration // when req.BootID was last set
-	// runCondition says how long the order for the current device run stays valid.
+	// runCondition says how long the command for the current device run stays valid.
 	runCondition condition
-	// runIfNoQuorum is set if that order also ends when quorum returns.
+	// runIfNoQuorum is set if the command for the current device run is withdrawn when quorum returns.
 	runIfNoQuorum bool
-	// superseded is set if this unfencing operation overlaps with a fencing of the same target. The
-	// remaining unfencing steps must not run, because they would undo the fencing.
+	// The superseded flag is set if this is an unfencing operation that overlaps with a fencing of the same target. Its
+	// remaining steps must not run, because they would undo the fencing.
 	superseded bool
 	// keepsOff is set if a client has asked for the target to be switched off, so a reboot must not restore the power.
 	keepsOff  bool
@@ -61,8 +61,8 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// The target is up if it can run fence devices. It is also up if the cluster itself asks to
-	// unfence it. The second case covers remote nodes, which never run fence devices.
+	// Decide whether the target is running. It is if it is one of the runners, or if the cluster itself asks to unfence
+	// it. The second test is needed for remote nodes, which are never runners.
 	up := req.isFromCluster() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencingLevel(levels)
@@ -87,8 +87,8 @@ func (o *op) allRequests() []*Request {
 	return list
 }
 
-// unfencingLevel returns a single level with all unfencing devices, because a running node needs
-// every one of them. If there are no such devices, it returns the levels unchanged.
+// unfencingLevel combines all unfencing devices into a single level, because a running node has to be unfenced by every
+// one of them. If there are no such devices, it returns the levels unchanged.
 func unfencingLevel(levels [][]Device) [][]Device {
 	var all []Device
 	for _, d := range slices.Concat(levels...) {
@@ -237,9 +237,8 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to a step that a former DC tried. Levels can share devices, so
-// the earlier device runs may belong to another level that failed. For that reason, seekStep never
-// skips a required step.
+// seekStep advances the operation to a step that a former DC tried. It never skips a required step. Levels can share
+// devices, so a run of a later step does not prove that the earlier steps of the same level succeeded.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -255,9 +254,9 @@ func (o *op) seekStep(device, action string) {
 			return
 		}
 	}
-	// No level has this step, because the configuration has changed or this node missed earlier
-	// device runs. Create a level with just this step. The real level may have had more steps,
-	// unless the action is "reboot".
+	// No level has this step, because the configuration has changed or this node missed earlier device runs. Create a
+	// level with just this step. Mark it as incomplete if the real level may have required further steps. A "reboot"
+	// step is always alone in its level, and a final "on" comes after all required steps.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)

@@ -8,10 +8,14 @@ import (
 	"strings"
 )
 
-// When a ring splits, each partition has a copy of the operations in progress. The partition of the requester
-// continues an operation. A partition with quorum also continues the cluster's own operations, but not a client's,
-// because the client's partition may tell the client that the request has failed. Any other partition must not
-// run a device, because the target may have been fenced already and be back in service.
+// When a ring splits, each partition has a copy of the fencing operations in progress. This file decides which
+// partition continues an operation:
+//
+//   - The requester's partition always continues it.
+//   - A partition with quorum continues it if the cluster itself requested it. It drops a client's request, because the
+//     client's own partition may already have reported a failure to the client.
+//   - Any other partition must not run a device, because the target may already have been fenced and be back in
+//     service.
 
 // A Standing describes whether a partition may act for the whole cluster.
 type Standing int
@@ -40,22 +44,24 @@ func (o *op) dropClientsOf(node string) {
 
 const clientLeftWhy = "the node that made the request has left"
 
-// ClientAsks reports whether a client has a pending request for the target. It considers only the
-// clients on the nodes for which isHere returns true.
+// ClientAsks reports whether a client has a pending request for the target. A client counts only if isHere returns true
+// for its node.
 func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool {
 		return strings.EqualFold(e.Target, target) && !Request{Client: e.Client}.isFromCluster() && isHere(e.Origin)
 	})
 }
 
-// AwaitsFirstDevice reports whether an operation has been announced and no device has succeeded for it yet. A DC
-// of an older release orders the first device before it announces the operation and its requester.
+// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. It returns false
+// if the operation has not been announced. That can happen under a DC of an older release, which starts the first
+// device before the announcement.
 func (l *Log) AwaitsFirstDevice(op string) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
 }
 
-// standingFor returns whether this partition may begin the operation's current level.
+// standingFor returns the partition's standing for one operation. The result is Entitled, even without quorum, if the
+// current level has already begun or if a requester is in this partition.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	isHere := func(req Request) bool { return m.hasRunner(req.Origin) }
 	if c.Standing == nil || o.levels[0].at > 0 || slices.ContainsFunc(o.requests(), isHere) {

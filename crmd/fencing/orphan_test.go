@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestOnlyRequesterOrQuorumRepeatsALostRun(t *testing.T) {
+func TestPartitionRetriesFencingOnlyIfItHasQuorumOrTheRequester(t *testing.T) {
 	for _, tc := range []struct {
 		name, origin string
 		standing     Standing
@@ -69,7 +69,7 @@ func TestClientRequestContinuesOnlyWhileItsNodeWaits(t *testing.T) {
 	}
 }
 
-func TestRequestThatWasAnnouncedAsAbandonedDoesNotRun(t *testing.T) {
+func TestAbandonedFencingRequestIsNotRunLater(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
 	levels, runners := parseLevels("a"), []Runner{{Name: "n1"}}
 	log := NewLog()

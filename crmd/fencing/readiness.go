@@ -40,7 +40,7 @@ type Readiness struct {
 	// yet.
 	Fault string
 
-	foreign bool // no device that covers this node was checked; this fault ranks lowest
+	foreign bool // no check result covers this node; any other fault takes precedence
 }
 
 // Text describes the readiness in one line.

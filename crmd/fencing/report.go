@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// A fence agent keeps running when its node loses contact with the DC, so only that node knows what has become of
-// the run. Each node therefore lists its runs in its votes, and the winner of the election waits for those runs
-// instead of fencing their targets again. A success that is listed within the run's timeout means the same as the
-// answer of a slower agent.
+// A fence agent keeps running when its node loses contact with the DC, so only that node knows the outcome. Each node
+// therefore lists its device runs in its election votes. The DC that wins the election waits for those runs instead of
+// fencing their targets again. A success is listed only until the run's timeout expires. The DC can therefore treat it
+// as if the agent had only just answered.
 
 // A RunReport is a node's statement about one of its own device runs.
 type RunReport struct {
@@ -21,8 +21,9 @@ type RunReport struct {
 	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty
 	// if the operation was not announced before the order.
 	Client, Origin, Requested string
-	// BootID names a boot of the target that had begun before the order. The node sets it only if no later boot
-	// can have started resources. Without it, the report merely shows that the node is still running the device.
+	// BootID identifies a boot of the target that began before the run was ordered. The reporting node sets it only if
+	// the target cannot have started resources in a later boot. If BootID is empty, the report shows only that the
+	// device is still running, and never proves that the target is fenced.
 	BootID    string
 	Left      time.Duration // the time until the run's timeout
 	Succeeded bool
@@ -35,7 +36,7 @@ type reportedRun struct {
 	until time.Duration
 }
 
-// BeginOwn records that this node has accepted an order to run a device. See [RunReport] for the boot ID.
+// BeginOwn records that this node has accepted a command to run a fence device. See [RunReport] for the boot ID.
 func (l *Log) BeginOwn(now time.Duration, a Attempt, bootID string) {
 	r := RunReport{ID: a.ID, Op: a.Op, Device: a.Device, Target: a.Target, Action: a.Action, BootID: bootID}
 	for _, e := range l.pendingOps() {
@@ -56,7 +57,8 @@ func (l *Log) ForgetOwn(op string) {
 	l.own = slices.DeleteFunc(l.own, func(r reportedRun) bool { return r.Succeeded && r.belongsTo(op) })
 }
 
-// OwnRuns lists this node's runs that are in progress, and its recent successes that a DC may have missed.
+// OwnRuns lists the device runs that this node has to report in an election. These are the runs in progress, and the
+// recent successful runs whose results a DC may have missed.
 func (l *Log) OwnRuns(now time.Duration) []RunReport {
 	var list []RunReport
 	for _, r := range l.own {
@@ -67,7 +69,8 @@ func (l *Log) OwnRuns(now time.Duration) []RunReport {
 	return list
 }
 
-// belongsTo reports whether a result with the given ID is about the run; see [Coordinator.adoptReported].
+// belongsTo reports whether op is the ID of the run's operation. The run's own ID also matches, because
+// [Coordinator.adoptReported] may use it as the ID of a new operation.
 func (r RunReport) belongsTo(op string) bool { return op == r.Op || op == r.ID }
 
 // endRun marks a run as successful, or removes it if it has failed.
@@ -83,8 +86,9 @@ func withoutSuccesses(runs []reportedRun, target string) []reportedRun {
 	return slices.DeleteFunc(runs, func(r reportedRun) bool { return r.Succeeded && (target == "" || strings.EqualFold(r.Target, target)) })
 }
 
-// Interrupted records that a node's controller has left the group while the node is still in the ring. The node's
-// runs are in doubt: they fail unless it reports them or answers before the given time.
+// Interrupted records that a node's controller has left the group while the node is still in the ring. The controller
+// may return, so the node's device runs are not failed yet, but are marked as in doubt. They fail unless the node
+// reports or answers them before the given time.
 func (l *Log) Interrupted(node string, until time.Duration) {
 	l.dropReports(node)
 	for i := range l.attempts {
@@ -98,7 +102,8 @@ func (l *Log) dropReports(node string) {
 	l.reported = slices.DeleteFunc(l.reported, func(r reportedRun) bool { return strings.EqualFold(r.node, node) })
 }
 
-// Reported records the runs that a node lists in its vote. That ends any doubt about the node's runs.
+// Reported records the device runs that a node lists in its election vote. If the node had been absent, its unanswered
+// runs are now either resumed or failed; see [Log.Interrupted].
 func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	l.dropReports(node)
 	for _, r := range runs {
@@ -133,7 +138,7 @@ func (a *attempt) lose() {
 	a.answer, a.isLost = &Answer{ID: a.ID, Op: a.Op, Why: lostWhy(a.Node)}, true
 }
 
-// restore replaces what was assumed about a run with its node's report.
+// The restore method replaces the assumed outcome of a run with the state that its node has reported.
 func (a *attempt) restore(r RunReport) {
 	a.answer, a.isLost, a.isOutdated, a.doubtUntil = nil, false, false, 0
 	if r.Succeeded {
@@ -149,8 +154,8 @@ func (c *Coordinator) currentRun(o *op) attempt {
 	return attempt{}
 }
 
-// Reconcile applies what the nodes have reported in an election that has left this DC in its role. The arguments
-// are those of [Coordinator.Adopt].
+// Reconcile processes the device runs that the nodes reported in an election. Call it instead of [Coordinator.Adopt] if
+// this node was already the DC before the election. Both methods take the same arguments.
 func (c *Coordinator) Reconcile(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
@@ -173,8 +178,8 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 			Timeout: timeout, BootID: r.BootID,
 		}
 		if !c.log.awaitsResult(r.Op) {
-			// Another partition has ended the operation without the run's answer. A result is final, so the
-			// answer becomes the result of a new operation.
+			// Another partition has already ended the operation, without waiting for this run. That result cannot be
+			// changed, so create a new operation for the run.
 			req.ID = r.ID
 		}
 		if !c.log.awaitsResult(req.ID) || r.Succeeded && (m.hasRunner(r.Target) || c.log.hasSuccessInTransit(r.Op)) {
@@ -191,7 +196,7 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 	}
 }
 
-// awaitsResult reports whether the log would record a new result for an operation.
+// awaitsResult reports whether an operation still has no final result, so that the log would accept one.
 func (l *Log) awaitsResult(op string) bool {
 	_, ended := l.endOf(op)
 	return (!ended || l.assumed[op]) && !l.isInTransit(op)

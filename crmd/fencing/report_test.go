@@ -93,7 +93,7 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 	}
 }
 
-func TestReportedRunIsRepeatedOnlyForAWaitingRequest(t *testing.T) {
+func TestReportedDeviceRunIsRetriedOnlyIfFencingIsStillRequested(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		r := newReportCase()
 		c := r.coordinator()
@@ -111,7 +111,7 @@ func TestReportedRunIsRepeatedOnlyForAWaitingRequest(t *testing.T) {
 	}
 }
 
-func TestRunOfAnInterruptedNodeIsRepeatedOnlyIfItWasLost(t *testing.T) {
+func TestDeviceIsRerunUnlessReturningNodeReportsItsRun(t *testing.T) {
 	const grace = 3 * time.Second
 	for _, tt := range []struct {
 		name              string
@@ -149,7 +149,7 @@ func TestRunOfAnInterruptedNodeIsRepeatedOnlyIfItWasLost(t *testing.T) {
 	}
 }
 
-func TestNodeReportsASuccessOnlyWhileItIsCurrent(t *testing.T) {
+func TestNodeStopsReportingOutdatedFencingSuccess(t *testing.T) {
 	for name, tt := range map[string]struct {
 		then func(*Log)
 		at   time.Duration

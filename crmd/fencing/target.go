@@ -15,8 +15,8 @@ type Target struct {
 	BootID string
 	// BootedAt is when the node was last seen to have rebooted, or 0. It is used if a boot ID is missing.
 	BootedAt time.Duration
-	// UpSince is a time at which the node's latest boot is known to have been running.
-	// That boot may have begun earlier. UpSince is valid only if HasUpSince is set.
+	// UpSince is a time since which the node is known to have been up without rebooting. The node may have booted
+	// earlier than that. UpSince is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
 	// Excused says why a node that was absent no longer needs fencing. It is "" if the node
@@ -27,8 +27,8 @@ type Target struct {
 	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
-	// Unplanned is set if the scheduler's latest plan does not fence the node. The requests that
-	// came from earlier plans are then withdrawn.
+	// Unplanned is set if the scheduler's latest transition does not fence the node. Fencing requests from earlier
+	// transitions are then withdrawn.
 	Unplanned bool
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
@@ -53,9 +53,9 @@ func (c *Coordinator) target(m callContext, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the operation stays in effect after the target reboots. Unfencing
-// stays in effect, and so does fencing that only cuts off storage access. Fencing that uses a power
-// switch applies to only one boot of the target. The cause of a fencing ends with the boot in either case.
+// spansBoots reports whether the effect of the operation survives a reboot of the target. That is true of unfencing,
+// and of fencing that only cuts off storage access. It is not true of fencing with a power switch. The result does not
+// say whether the fencing is still needed; a reboot always ends that need.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -80,9 +80,9 @@ func (c *Coordinator) requestedBoot(m callContext, o *op) string {
 	return o.req.BootID
 }
 
-// A condition says how long an order to run a fence device stays valid. A smaller value lasts
-// longer. For example, whileUnusable lasts at least as long as whileAbsent, because a node must
-// rejoin before its daemons count as recovered.
+// A condition says how long a command to run a fence device stays valid. Smaller values stay valid longer. For example,
+// whileUnusable is smaller than whileAbsent, because a node has to return before its daemons can count as working
+// again.
 type condition int
 
 const (
@@ -141,7 +141,8 @@ func (o *op) isClientPowerOff() bool {
 	return slices.ContainsFunc(o.requests(), Request.isClientPowerOff)
 }
 
-// hasEscaped reports whether a reboot of the target has ended the effect that the operation may have had.
+// hasEscaped reports whether the target has rebooted since the request and is therefore no longer affected by the
+// operation.
 func (c *Coordinator) hasEscaped(m callContext, o *op) bool {
 	return !o.spansBoots() && c.hasRebooted(m, o)
 }
@@ -154,7 +155,7 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 	}
 	t := c.target(m, o.req.Target)
 	if t.wasUpAt(o.bootIDSetAt) {
-		return false // The boot IDs may still differ, if the request was made before this DC learned the current ID.
+		return false // Ignore the boot IDs, because the request may predate this DC's knowledge of the current one.
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
@@ -197,7 +198,7 @@ func (c *Coordinator) withdraw(m callContext, o *op, why string) {
 	c.finish(m, o, why)
 }
 
-// setConditions fills in the conditions of the order r, such as "only if the target is still
+// setConditions sets the conditions under which the device run r may proceed, such as "only if the target is still
 // absent". The node that runs the device checks them.
 func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	first := o.levels[0].at == 0

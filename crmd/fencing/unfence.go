@@ -16,11 +16,11 @@ import (
 // recheckInterval is how often an operation that waits for an "on" action or for a quorum view is checked again.
 const recheckInterval = time.Second
 
-// A switchOn is a run of the action "on" whose agent has not answered. It outlasts its operation and the loss of its
-// node, because neither ends the agent.
+// A switchOn is a run of the action "on" whose agent has not answered. It is kept even after its operation has ended or
+// its node was lost, because the agent may still be running.
 type switchOn struct {
 	id, device, target string
-	lasts              time.Duration // how long the run may take after its node has read the order
+	lasts              time.Duration // the run's time limit, counted from when its node reads the command
 	overdue            time.Duration // the agent has been killed by this time
 }
 
@@ -30,9 +30,9 @@ func (l *Log) noteSwitchOn(now time.Duration, s switchOn) {
 	l.switchOns = append(l.switchOns, s)
 }
 
-// Acknowledged restarts the timeout of an "on" action when a controller acknowledges the order for
-// it. The executing node requests the acknowledgments when it reads the order, and starts its own
-// timeout no earlier. That node may read the order long after this node did.
+// Acknowledged restarts the timeout of an "on" action when a controller acknowledges that action. The node that runs
+// the agent may read the DC's command much later than this node did, and only then starts its own timeout. It asks for
+// the acknowledgments at that moment, so they show when the timeout really began.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.switchOns {
 		if s := &l.switchOns[i]; s.id == id {
@@ -55,7 +55,7 @@ func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	})
 }
 
-// TakesDown reports whether the DC has announced a fencing of the target and no result yet.
+// TakesDown reports whether the log has a pending operation to switch off or reboot the target.
 func (l *Log) TakesDown(target string) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
 }
@@ -68,7 +68,7 @@ func (c *Coordinator) TakesDown(target string) bool {
 	})
 }
 
-// supersedeUnfencings marks the operations that would undo a fencing of the target.
+// supersedeUnfencings marks the target's unfencing operations as superseded, so that they cannot undo its fencing.
 func (c *Coordinator) supersedeUnfencings(target string) {
 	for _, o := range c.ops {
 		if o.req.Action == "on" && strings.EqualFold(o.req.Target, target) {
@@ -84,15 +84,16 @@ func (c *Coordinator) keepOff(target string) {
 	}
 }
 
-// followsReboot reports whether a client's power-off has to wait for an earlier reboot of the same target. A
-// reboot that ran later, for example on its second attempt, would switch the machine on again.
+// followsReboot reports whether o is a client's power-off request that has to wait for an earlier reboot of the same
+// target. If the power-off ran first, the reboot or a retry of it would switch the machine on again.
 func (c *Coordinator) followsReboot(o *op) bool {
 	return o.req.isClientPowerOff() && slices.ContainsFunc(c.sortedOps(), func(other *op) bool {
 		return other.number < o.number && other.req.Action == "reboot" && strings.EqualFold(other.req.Target, o.req.Target)
 	})
 }
 
-// PartlyCutOff returns the lowercase names of the nodes that a device of an unfinished operation has cut off.
+// PartlyCutOff returns the nodes whose fencing is still pending, but which one of the devices has already cut off. The
+// names are in lower case.
 func (l *Log) PartlyCutOff() []string {
 	var names []string
 	for _, e := range l.pendingOps() {
@@ -104,7 +105,8 @@ func (l *Log) PartlyCutOff() []string {
 	return names
 }
 
-// Postpone ends a request without starting an operation. Unlike [Refuse], it causes no backoff.
+// Postpone fails a request as withdrawn, without starting an operation. Unlike [Refuse], it causes no backoff, so the
+// request can be repeated at once.
 func Postpone(req Request, why string, wall time.Time) Output {
 	e := failure(req, why, wall)
 	e.Cause = string(Withdrawn)

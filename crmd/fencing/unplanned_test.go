@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestOnlyTheClustersOwnFencingEndsWithItsPlan(t *testing.T) {
+func TestUnplannedFencingIsWithdrawnOnlyIfClusterRequestedIt(t *testing.T) {
 	for _, tc := range []struct {
 		name, client, action string
 		unplanned, wantRun   bool

@@ -32,8 +32,8 @@ const (
 	WatchdogLease = "watchdog-lease-ms"
 )
 
-// WatchdogWait returns how long to wait for the watchdog of a lost node, or 0 if watchdog fencing is disabled.
-// Watchdogs are armed with half of that time.
+// WatchdogWait returns how long to wait for the watchdog of a lost node, or 0 if watchdog fencing is disabled. Each
+// node sets its watchdog's timeout to half of that time.
 func WatchdogWait(o options.Cluster) time.Duration {
 	switch wait := o.Duration("stonith-watchdog-timeout"); {
 	case wait == 0 || !o.Bool("stonith-enabled"):

@@ -115,7 +115,7 @@ func TestCollectorExportsDashboardMetrics(t *testing.T) {
 	}
 }
 
-func TestCorosyncMetricsAreExportedWithoutACIB(t *testing.T) {
+func TestCorosyncMetricsAreExportedWithoutCIB(t *testing.T) {
 	cfg := config(t, "testdata/cib.xml")
 	cfg.Snapshot = func(context.Context) (*etree.Element, messaging.QuorumView, error) {
 		return nil, view, errors.New("no CIB yet")

@@ -45,7 +45,7 @@ func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	}
 }
 
-func TestFailedStopIsNotMarkedIfResourceWasActiveBeforeARefresh(t *testing.T) {
+func TestResourceIsStillKnownActiveWhenStopFailsAfterRefresh(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)
 	n.Forget("web")
@@ -57,7 +57,7 @@ func TestFailedStopIsNotMarkedIfResourceWasActiveBeforeARefresh(t *testing.T) {
 }
 
 // A probe that could not run does not show that the resource is stopped.
-func TestResourceMayBeRunningAfterAFailedProbe(t *testing.T) {
+func TestResourceMayBeRunningAfterFailedProbe(t *testing.T) {
 	probe, stop := op("monitor", 0, "1:1:7:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for name, tc := range map[string]struct {
 		results []lrmd.Result

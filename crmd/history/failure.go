@@ -17,10 +17,10 @@ import (
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
-// displacedBy returns the record that has to be written along with a new record, if the new one
-// overwrites the failure of another monitor that is still failing. That failure moves to the
-// monitor's own record. The scheduler may not have seen it yet, and the executor does not report
-// the same result twice.
+// displacedBy returns any extra record that has to be written together with the given one. A resource has only one
+// last_failure record, so a new failure can overwrite that of another monitor. If that monitor is still failing, its
+// failure is copied to the monitor's own record. Otherwise the scheduler might never see it, because the executor does
+// not report the same result twice.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	old := r.Records[r.failureID()]
 	key := document.Get(old, "operation_key")
@@ -38,8 +38,8 @@ func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	return []*etree.Element{moved}
 }
 
-// DisplacedFailures returns the sorted IDs of the monitors' own records that hold a failure. It
-// returns nil if r is nil.
+// DisplacedFailures returns the sorted IDs of the recurring operations' records that hold a failure, not counting the
+// last_failure record. It returns nil if r is nil.
 func (r *Resource) DisplacedFailures() []string {
 	if r == nil {
 		return nil
@@ -55,9 +55,9 @@ func (r *Resource) DisplacedFailures() []string {
 	return ids
 }
 
-// DropClearedFailures removes the failures of one-shot operations that a node_state element shows
-// to have been cleared. The executor keeps the last result of each action, so [Node.Restore] finds
-// such failures again. A failure was cleared if the element lacks it but has a later operation.
+// DropClearedFailures removes the failures of one-shot operations that have already been cleared from the CIB.
+// [Node.Restore] brings such failures back, because the executor keeps the last result of each action. A failure counts
+// as cleared if the given node_state element lacks it but has a later operation of the same resource.
 func (n *Node) DropClearedFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {
@@ -75,8 +75,7 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// follows reports whether the executor accepted the operation of record a after that of record b.
-// The latter must have a result.
+// follows reports whether record a describes a later operation than record b. Record b must not be pending.
 func follows(a, b *etree.Element) bool {
 	callA, _ := strconv.Atoi(document.Get(a, "call-id"))
 	callB, _ := strconv.Atoi(document.Get(b, "call-id"))

@@ -15,7 +15,7 @@ import (
 )
 
 // The scheduler takes a probe that reports "not installed" or "invalid parameter" to mean "stopped".
-func TestReloadThatCannotRunIsNotRecordedAsAProbe(t *testing.T) {
+func TestUnrunnableReloadIsNotRecordedAsProbe(t *testing.T) {
 	for _, res := range []lrmd.Result{
 		{ExitCode: outcome.NotInstalled, Status: lrmd.StatusNotInstalled},
 		{ExitCode: outcome.InvalidParam, Status: lrmd.StatusInvalid},
@@ -35,7 +35,7 @@ func resultOfDB(action string, interval time.Duration, call int, exit lrmd.ExitC
 	return lrmd.Result{Op: lrmd.Op{Resource: "db", Action: action, Interval: interval, UserData: key.String()}, CallID: call, ExitCode: exit}
 }
 
-func TestOnlyAStandingFailureIsKeptWhenItIsDisplaced(t *testing.T) {
+func TestOverwrittenFailureIsKeptOnlyIfMonitorStillFails(t *testing.T) {
 	for recovers, want := range map[bool][]string{false: {"db_monitor_1000"}, true: nil} {
 		n := NewNode("1", "node1")
 		n.Add(resultOfDB("monitor", time.Second, 1, 0), OriginUpdate, nil)
@@ -50,7 +50,7 @@ func TestOnlyAStandingFailureIsKeptWhenItIsDisplaced(t *testing.T) {
 	}
 }
 
-func TestRestoreDropsOnlyAFailureThatWasCleared(t *testing.T) {
+func TestRestoreDropsOnlyClearedFailures(t *testing.T) {
 	results := []lrmd.Result{resultOfDB("start", 0, 1, 6), resultOfDB("stop", 0, 2, 0)}
 	for name, c := range map[string]struct {
 		recorded      int

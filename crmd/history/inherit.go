@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// ContinueAfter makes new records continue the sequence numbers found in an <lrm_resource>
-// element. This is needed because the CIB still holds the numbers that an earlier
-// controller assigned. The element may be nil.
+// ContinueAfter makes the sequence numbers of new records higher than those in the given <lrm_resource> element, which
+// may be nil. This is needed because the CIB still holds the numbers that an earlier controller assigned.
 func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	for e := range document.Children(recorded, "lrm_rsc_op") {
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
@@ -40,8 +39,8 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		}
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 		status.BindAnnotations(e)
-		// The CIB merges a record into the one that it replaces, so a value that no longer
-		// applies has to be overwritten.
+		// Clear the old role explicitly. The CIB merges the new record into the old one, so omitting the attribute
+		// would keep it.
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
 			document.Set(e, status.RoleAttr, "")
 		}
@@ -49,7 +48,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		case "promote", "demote":
 			inheritDigests(e, previous)
 		case "stop":
-			// If no demotion has succeeded, only the success of the stop ends the promoted role.
+			// An instance that was not demoted may still be promoted until the stop has succeeded.
 			if MayBePromoted(previous) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK) {
 				document.Set(e, status.RoleAttr, status.RolePromoted.String())
 			}
@@ -61,10 +60,9 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	}
 }
 
-// WouldInherit reports whether a record would change its meaning if the CIB merged it into the
-// stored record, which may be nil. Such a record has to replace the stored one. For example, an
-// inherited restart digest does not match new parameters, so the scheduler would restart the
-// resource again and again.
+// WouldInherit reports whether merging a record into the stored one would leave stale attributes that change its
+// meaning. The caller must then replace the stored record instead. For example, a stale restart digest never matches
+// the new parameters, so the scheduler would restart the resource again and again. The stored record may be nil.
 func WouldInherit(record, stored *etree.Element) bool {
 	inherits := func(name string) bool { return document.Get(record, name) == "" && document.Get(stored, name) != "" }
 	task := document.Get(record, "operation")

@@ -22,10 +22,11 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ActiveList lists the resources that were started or found on this node and have not been seen stopped
-// since, in the format of [activelist.Attr]. It omits a resource that is only suspected because of a
-// failed probe, so that resource-discovery=never and a cleanup still end such failures. The argument
-// lists the resources whose history is about to be erased.
+// ActiveList lists the resources that were started or found on this node and have not been seen stopped since. The
+// result has the format of [activelist.Attr]. The argument names the resources whose history is about to be erased.
+//
+// A failed probe alone does not put a resource on the list. If it did, setting resource-discovery=never and cleaning up
+// would no longer get rid of the probe failure.
 func (n *Node) ActiveList(erased []string) string {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(n.instances)), func(id string) bool { return !n.instances[id].Known() })
 	var released []string

@@ -33,20 +33,19 @@ type Resource struct {
 	StartedBy lrmd.Agent
 	// Given holds the parameters of the last operation.
 	Given map[string]string
-	// lock is the time of the resource's shutdown lock on this node, or "0" after the lock
-	// has ended.
+	// The lock field is the time at which a shutdown locked the resource to this node, or "0" once the lock has ended.
 	lock string
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// probeInconclusive is true if the last probe could not tell whether the resource is active,
-	// and only stops have been attempted since.
+	// probeInconclusive is true if the last probe could not tell whether the resource is active, and no operation other
+	// than a stop has been attempted since.
 	probeInconclusive bool
-	// probed is true if the history has had a result that shows the state of the resource.
+	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// overwrittenRecords holds the records that pending records have overwritten. It is
+	// overwrittenRecords saves the records that were replaced by pending records, so that they can be restored. It is
 	// keyed by record ID, and each list is oldest first.
 	overwrittenRecords map[string][]*etree.Element
 }
@@ -58,7 +57,8 @@ func (r *Resource) Active() bool { return mayRun(r.Agent, r.Last()) }
 // MayRun is like [Resource.Active] for an <lrm_resource> element. It returns false if rsc is nil.
 func MayRun(rsc *etree.Element) bool { return mayRun(AgentOf(rsc), Last(rsc)) }
 
-// mayRun is like [Runs], but knows that the source of a migration gives up a connection in migrate_to.
+// mayRun is like [Runs], except for remote connection resources. Such a resource is no longer active on the source of a
+// migration once its migrate_to has succeeded.
 func mayRun(agent lrmd.Agent, last *etree.Element) bool {
 	return Runs(last) && (!agent.IsConnection() || !IsHandover(last))
 }
@@ -119,16 +119,16 @@ func Runs(last *etree.Element) bool {
 	case "stop":
 		return rc != "0" && document.Get(last, "known-active") != "false"
 	case "monitor":
-		// A pending reload is recorded as a monitor, like a probe. Unlike a probe, it
-		// expects the exit code for success.
+		// A pending reload and a pending probe are both recorded as monitors. Only the reload expects the exit code for
+		// success, and it means that the resource is running.
 		key, err := graph.ParseKey(document.Get(last, "transition-key"))
 		return !showsNotRunning(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
 	}
 	return true
 }
 
-// showsNotRunning reports whether a probe's record shows no running resource. That is the case if
-// the agent said so, if the agent is not installed, or if the probe is still pending.
+// showsNotRunning reports whether the resource counts as stopped according to the record of a probe. It does if the
+// agent reported "not running", if the agent is not installed, or if the probe is still pending.
 func showsNotRunning(probe *etree.Element) bool {
 	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
 	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
@@ -143,8 +143,8 @@ func showsNotRunning(probe *etree.Element) bool {
 
 // A Node is the operation history of this node.
 type Node struct {
-	// Released returns those of the given active resources that the cluster no longer manages.
-	// The second argument lists the resources whose history is about to be erased. Released may be nil.
+	// The Released function, if set, selects the active resources that the cluster no longer manages. Its second
+	// argument lists the resources whose history is about to be erased.
 	Released func(active, erased []string) []string
 
 	uuid, name string
@@ -307,7 +307,7 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	for _, res := range results {
 		n.restoreResult(res, old)
 	}
-	n.instances.Merge(snap.Instances...) // the executor has seen more results than it has kept
+	n.instances.Merge(snap.Instances...) // merge again, because the snapshot's instances are newer than its results
 	// Add running operations last, so that their pending records replace the previous
 	// results, which may no longer be true.
 	for _, op := range snap.InFlight {

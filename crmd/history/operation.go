@@ -42,8 +42,8 @@ func Operation(a *graph.Action, key string) lrmd.Op {
 	return op
 }
 
-// lockParam passes a shutdown lock from an action to its record, even across a restart of
-// the controller.
+// lockParam is the operation parameter that carries the time of a shutdown lock. The executor returns it with the
+// result, so the lock is recorded even if the controller has restarted meanwhile.
 const lockParam = "CRM_meta_shutdown_lock"
 
 // Millis parses a duration in milliseconds from a graph. It returns 0 if v is not a

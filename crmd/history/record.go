@@ -97,9 +97,11 @@ func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etr
 	return list
 }
 
-// recordedTask returns the operation name to record. A reload is recorded as a start with
-// new parameters, or as a monitor if it did not complete. A reload whose agent is missing or cannot
-// take the parameters is a failed start too, because a probe with that result means "stopped".
+// recordedTask returns the operation name to record. Only reloads are renamed: a reload that completed is recorded as a
+// start with new parameters, and any other reload as a monitor.
+//
+// The exception is a reload that failed with "not installed" or "invalid parameter". It is recorded as a failed start,
+// because the scheduler would read a monitor with that result as "stopped".
 func recordedTask(res lrmd.Result) string {
 	switch {
 	case !res.Op.IsReload():

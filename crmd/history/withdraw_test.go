@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestRemovingAPendingRecordRestoresThePreviousOne(t *testing.T) {
+func TestRemovingPendingRecordRestoresPreviousOne(t *testing.T) {
 	demote, stop := op("demote", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for _, order := range [][2]lrmd.Op{{demote, stop}, {stop, demote}} {
 		n := NewNode("1", "node1")

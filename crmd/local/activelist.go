@@ -15,17 +15,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// listActive records in the CIB which resources are active here, before the history of the given
-// resources is erased. The scheduler then probes an active resource even if the configuration disables
-// probes on this node, and stops it if it is removed from the configuration before the probe.
+// listActive writes the list of this node's active resources to the CIB. Call it before erasing the history of the
+// given resources. The list makes the scheduler probe those resources even if probes are disabled on this node. It also
+// lets the scheduler stop a resource that is removed from the configuration before it has been probed.
 func (l *machine) listActive(erased ...string) {
 	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(erased))
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
-// released returns the active resources that the cluster must leave alone. An administrator releases a
-// resource by removing it from the configuration and then erasing its history, usually in maintenance
-// mode. The executor still knows such a resource, but the CIB no longer shows it.
+// The released method returns the active resources that the cluster must no longer manage. An administrator releases a
+// resource by removing it from the configuration and then erasing its history, usually in maintenance mode. The
+// executor still knows such a resource, but the CIB no longer shows it.
 func (l *machine) released(active, erased []string) []string {
 	shown := l.shownAsActive()
 	for _, id := range erased {
@@ -51,8 +51,9 @@ func (l *machine) released(active, erased []string) []string {
 	return list
 }
 
-// markIfNameIsReused marks the first probe of a resource that has the name of a released one. The executor
-// would otherwise find the released service, and the cluster would stop it.
+// markIfNameIsReused handles a new resource that has the same name as one that the cluster no longer manages; see the
+// released method. It adds a flag to the new resource's first probe. Without the flag, the executor would find the old
+// service still running, and the cluster would stop it.
 func (l *machine) markIfNameIsReused(op lrmd.Op) {
 	i := slices.Index(l.releasedIDs, op.Resource)
 	if i < 0 {

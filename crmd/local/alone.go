@@ -16,9 +16,9 @@ import (
 const (
 	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
 	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
-	// messagingTimeout is how long the node waits for its messaging daemon to return. The other
-	// nodes consider a node lost 1.1 s after its kernel begins to refuse their packets
-	// (link.RestartGrace), and then wait for it to stop its resources.
+	// messagingTimeout is how long the node waits for its messaging daemon to return. It is shorter than
+	// link.RestartGrace, the 1.1 s after which the other nodes give up on a node whose kernel refuses their packets.
+	// From then on, they expect this node to be stopping its resources.
 	messagingTimeout = 950 * time.Millisecond
 )
 
@@ -47,7 +47,8 @@ func (l *Node) onMessagingTimeout() {
 	l.stopAll()
 }
 
-// GroupJoined lets the node obey a DC again once it is in the group and knows the ring.
+// GroupJoined ends the mode in which the node stops its resources without a DC, once the node is in the group and has a
+// view of the ring. The mode continues if the node is shutting down, withdrawing or fenced.
 func (l *Node) GroupJoined() {
 	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false
@@ -92,8 +93,8 @@ func (l *Node) shutDownAlone() {
 	l.stopAll()
 }
 
-// A dcWait measures how long a node has been without a DC. The node waits out an election or a join
-// before it stops its resources alone. The reason is that a node alone cannot honor ordering
+// A dcWait measures how long a node has been without a DC. Before the node stops its resources on its own, it allows
+// time for an election or a join to finish. Stopping without a DC is a last resort, because it ignores ordering
 // constraints that involve other nodes.
 type dcWait struct {
 	hadDC bool          // the node had a DC after the previous event

@@ -48,7 +48,7 @@ func nodeRunning(t *testing.T, cib string, resources ...string) *Node {
 // A node that has lost quorum stops its resources in reverse start order. If the node is also the
 // DC, the DC's plan stops the same resources, so a resource can have two stop results. The second
 // result must not trigger the next stop early.
-func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
+func TestDuplicateStopResultDoesNotStartNextStopEarly(t *testing.T) {
 	l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
 		t.Helper()

@@ -13,12 +13,13 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// A live migration puts a resource on a node without any action of that node, and the node's CIB may be
-// too old to show it. Where resources can migrate, a node therefore never knows that it is idle. It must
-// treat its watchdog as if it held resources, because the other nodes count their wait as a fencing.
+// A live migration can bring a resource to a node before that node has run any action, and the node's CIB may be too
+// old to show the migration. If live migration is enabled, a node therefore can never be sure that it is idle. The
+// other nodes treat it as fenced once they have waited for its watchdog, so it must always handle its watchdog as if it
+// were running resources.
 
-// noteMigratableResources looks for a setting that lets a resource migrate. The result lasts as long as the
-// controller, because the setting may be removed during a migration or without quorum.
+// noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is never
+// cleared, because the setting may be removed in the middle of a migration, or in a partition without quorum.
 func (l *Node) noteMigratableResources() {
 	for pair := range document.All(document.Child(l.Root, "configuration"), "nvpair") {
 		if document.Get(pair, "name") == "allow-migrate" && value.True(document.Get(pair, "value")) {
@@ -28,21 +29,24 @@ func (l *Node) noteMigratableResources() {
 	}
 }
 
-// noteMigrationOrder covers a resource that became migratable after this node's CIB was last updated. It must
-// be called for the orders to all nodes. A connection to a remote node moves only through its target's action.
+// noteMigrationOrder sets the resourcesMigrate flag if the DC orders a migration to this node. That is needed if this
+// node's CIB does not show allow-migrate yet. Call it for every action, whichever node is to run it. Remote connection
+// resources are ignored, because they arrive only through an action on this node.
 func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	if a := &m.Action; a.Operation == "migrate_to" && !a.OfConnection() && strings.EqualFold(a.Attr("CRM_meta_migrate_target"), l.name) {
 		l.watchdog.resourcesMigrate = true
 	}
 }
 
-// mayMissArrival reports whether a resource could arrive unnoticed while the other nodes rely on this node's watchdog.
+// mayMissArrival reports whether a resource could migrate to this node unnoticed while the other nodes rely on this
+// node's watchdog.
 func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost and every node outside the ring has shut down or been fenced. No other
-// partition can then be waiting for this node's watchdog, so stopping a cluster node by node resets no machine.
+// isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. No other
+// partition can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not reset
+// when a cluster is stopped one node at a time.
 func (l *Node) isQuorumDown() bool {
 	return l.isConnected() && !l.Quorum.Quorate && !l.mayHaveOtherPartition()
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// whyUnneeded returns why the cause of a fencing order has ended, or "" if it still holds.
+// whyUnneeded returns why a fence device must no longer be run, or "" if it still has to run. Either the cause of the
+// fencing has ended, or this partition has lost the right to fence the target.
 func (l *Node) whyUnneeded(run *wire.FenceRun) string {
 	return cmp.Or(l.whyCauseEnded(run), l.whyOutOfReach(run))
 }
@@ -29,14 +30,14 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// whyOutOfReach returns why this partition must leave a fencing to one that has quorum, whatever the cause is,
-// or "" if it may go on. It may complete a level that has begun, and serve a client on one of its own nodes.
+// whyOutOfReach returns why this partition may not run a fence device for lack of quorum, or "" if it may. Even without
+// quorum, a partition may complete a fencing level that has begun, or serve a client on one of its own nodes.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)
 		return n != nil && n.Ring
 	}
-	// Only the first step of a level has a boot ID, but not every first step has one.
+	// A boot ID marks the first step of a level. Some first steps have no boot ID, so check the log too.
 	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op)
 	if run.Action == "on" || !begins || l.Fences.ClientAsks(run.Target, isHere) {
 		return ""

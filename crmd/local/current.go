@@ -14,19 +14,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The ring's quorum does not show that this node's CIB has every acknowledged write. The quorum may
-// depend on a node whose CIB daemon is not running, and only that node may know of maintenance mode,
-// a revoked ticket or a retracted self-fencing record. The DC, and each controller that relies on
-// such records, therefore asks its CIB daemon in each ring.
+// Having quorum does not prove that this node's CIB has every acknowledged write. The quorum may include a node whose
+// CIB daemon is not running. That node may have the only copy of a change, such as maintenance mode, a revoked ticket
+// or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB daemon whether the
+// CIB is current. So does every controller that relies on self-fencing records.
 
 // whyOutdated is the reason for a failed fencing while [Node.mayLackWrites] is true.
 const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes in the ring"
 
 const (
 	timerCIBCheck = "cib check"
-	// firstCheckDelay is the delay after the first negative answer. It is short, because replicas
-	// that have just synchronized need only one more message to know that they are current. The
-	// delay then doubles up to rewriteDelay.
+	// firstCheckDelay is the delay before the first retry when the CIB daemon cannot confirm that the CIB is current.
+	// It is short, because replicas that have just synchronized need only one more message to confirm that. The delay
+	// doubles with each retry, up to rewriteDelay.
 	firstCheckDelay = 5 * time.Millisecond
 )
 
@@ -34,14 +34,15 @@ const (
 type cibCheck struct {
 	token   step.Token       // the request in flight, or 0
 	ring    messaging.RingID // the ring in which the latest request was sent
-	settled bool             // a request of that ring has been answered, and the CIB was not replaced since
+	settled bool             // a request was answered in that ring, and the CIB has not been replaced since
 	delay   time.Duration    // the delay after the latest negative answer
 	retryAt time.Duration
 	passed  bool        // the latest request succeeded, and the node has had quorum since it was sent
 	version cib.Version // the CIB's version when the request succeeded
 }
 
-// checkCIB asks the CIB daemon whether its document is current, unless it has said so in this ring.
+// checkCIB asks the CIB daemon whether the CIB has every acknowledged write, unless the daemon has already confirmed
+// that in the current ring.
 func (l *Node) checkCIB() {
 	c := &l.cibCheck
 	if !l.hasQuorum() || l.DC != l.Member && !l.records.inUse {
@@ -65,7 +66,7 @@ func (l *Node) onCIBChecked(v cib.Version, err error) {
 	c.token, c.settled, c.passed, c.version = 0, true, err == nil, v
 	c.version.NumUpdates = 0
 	l.CIBCheck.Answered(c.passed, l.Now.Mono)
-	if l.mayLackWrites() { // Even after a success, the version may never arrive if the CIB is replaced.
+	if l.mayLackWrites() { // Retry after a success too: if the CIB is replaced, that version may never arrive.
 		c.delay = min(max(2*c.delay, firstCheckDelay), rewriteDelay)
 		c.retryAt = l.Now.Mono + c.delay
 		l.Emit(step.SetTimer{Name: timerCIBCheck, At: c.retryAt})
@@ -78,8 +79,8 @@ func (l *Node) mayLackWrites() bool {
 	return l.Quorum.Quorate && (!c.passed || l.Version.Compare(c.version) < 0)
 }
 
-// showOutdatedCIB keeps [crmd.AttrOutdatedCIB] up to date. It does not set the attribute for the short
-// waits that are normal while nodes start.
+// showOutdatedCIB sets or deletes the node attribute [crmd.AttrOutdatedCIB]. It does not set the attribute if the CIB
+// is unconfirmed only briefly, which is normal while nodes start.
 func (l *Node) showOutdatedCIB() {
 	shown := l.Seen.Attr(l.uuid, crmd.AttrOutdatedCIB) != ""
 	wanted := l.DC == l.Member && l.DistrustsCIB() && (shown || l.cibCheck.delay == rewriteDelay)

@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that is shutting down keeps checking its shutdown request until it has left. It
-// repeats a request that the CIB has lost, reports what the shutdown is waiting for, and
-// gives up after shutdown-escalation.
+// This file monitors a node's shutdown until the node has left. The node repeats its shutdown request if the CIB has
+// lost it, reports what the shutdown is waiting for, and gives up when shutdown-escalation expires.
 
 // The intervals and limits of a shutdown.
 const (

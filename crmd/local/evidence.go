@@ -29,8 +29,8 @@ const (
 
 var methods = []method{byWatchdog, bySBD}
 
-// The values of a record. A watchdog's record can also be set to a duration, which is how long the
-// node may keep running after the other nodes last heard it.
+// These are the values of a self-fencing record. Instead of recordSet, a record for a watchdog can have a duration.
+// That duration is how long the node may keep running after the other nodes last heard from it.
 const (
 	recordSet       = "true"
 	recordRetracted = "false"
@@ -96,9 +96,10 @@ func (l *Node) evidence(m method, uuid string) string {
 	return cmp.Or(l.storedRecord(m, uuid), l.reportedRecord(m, uuid))
 }
 
-// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m.
-// The node_state element can refute the self-fencing record, because an administrator may have
-// restored an old record from a backup. A retraction that this node has yet to write counts too.
+// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m. A self-fencing
+// record is not enough if the node_state element contradicts it, because the record may have been restored from an old
+// backup. Nor is it enough if the node has left cleanly with active resources, even if its record has not been
+// retracted yet.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	reported := l.reportedRecord(m, n.UUID())
 	if m == byWatchdog && reported == recordRetracted && l.joinedUnconfigured(n.UUID()) {
@@ -120,9 +121,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// joinedUnconfigured reports whether a node has neither tried to arm its watchdog nor probed any resource,
-// as after joining with an empty configuration. Its unarmed watchdog then does not refute its record,
-// which only promises that no resource runs without the watchdog.
+// joinedUnconfigured reports whether a node has neither tried to arm its watchdog nor probed any resource. That is the
+// state of a node that joined while the configuration was empty. The self-fencing record of such a node stays valid
+// although its watchdog is not armed. The record promises only that the node runs no resources without the watchdog.
 func (l *Node) joinedUnconfigured(uuid string) bool {
 	state := l.NodeState(uuid)
 	for range document.All(state, "lrm_resource") {
@@ -131,21 +132,23 @@ func (l *Node) joinedUnconfigured(uuid string) bool {
 	return document.Get(state, fencing.WatchdogNote) == ""
 }
 
-// hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources
-// active. An exit from before this controller started is visible only in the CIB.
+// hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources active. It also
+// consults the CIB, because the other controller may have exited before this one started.
 func (l *Node) hasDetached(n *peer.Node) bool {
 	r := l.Record(n)
 	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
 }
 
-// hasLeftResourcesBehind reports whether a node has stopped fencing itself, although it may still run resources.
+// hasLeftResourcesBehind reports whether a node has left cleanly although resources may still be active on it. Such a
+// node no longer fences itself.
 func (l *Node) hasLeftResourcesBehind(n *peer.Node) bool {
 	r, detached := l.Record(n), l.hasDetached(n)
 	return detached && l.Runs(n.UUID()) || (detached || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID())
 }
 
-// hasCurrentRecords reports whether this node's CIB is recent enough to accept the result of an order on the
-// evidence of a self-fencing record. The CIB daemon may be down or hung while the target retracts its record.
+// hasCurrentRecords reports whether the self-fencing records in this node's CIB are recent enough to decide the result
+// of the device run f. They may be out of date if the target retracted its record while this node's CIB daemon was down
+// or hung.
 func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool {
 	return !l.Stale && l.hasConfigurationOf(f) && !l.mayLackWrites()
 }

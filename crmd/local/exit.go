@@ -18,9 +18,9 @@ import (
 // This file handles the controller's abnormal exits: after its node was fenced, and after a
 // shutdown that cannot be completed.
 
-// exitAfterFencing ends the controller of a fenced node after it has stopped its resources. The
-// other nodes see a clean exit and start those resources. If unmanaged resources are still
-// active, the controller halts instead, so that the node does not count as clean.
+// exitAfterFencing ends the controller of a node that is still running after it was fenced, once the node has stopped
+// its resources. Normally the controller leaves cleanly, and the other nodes start those resources. If unmanaged
+// resources are still active, it exits without leaving the group, so that the node counts as lost.
 func (l *Node) exitAfterFencing() {
 	if l.anyActive() {
 		l.halt()

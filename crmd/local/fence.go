@@ -53,8 +53,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
-// bootToReport returns the boot ID for the report of a run that begins now; see [fencing.RunReport]. This node
-// must be a member of a quorum, because another quorum then has to fence it before it starts anything on the target.
+// bootToReport returns the target's boot ID for the report of a device run that begins now; see [fencing.RunReport]. It
+// returns "" unless this node has joined a partition with quorum. Only then is it certain that no other partition can
+// start resources on the target without fencing this node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -65,9 +66,8 @@ func (l *Node) bootToReport(target string) string {
 
 const timerFenceDelay = "fence delay"
 
-// A delayedRun is an order to run a fence device that cannot start yet. It waits for a fencing
-// delay to pass, or for the other controllers to acknowledge an unfencing. The DC limits the number
-// of such orders.
+// A delayedRun is a command to run a fence device that cannot start yet. It waits for a fencing delay to pass, or for
+// the other controllers to acknowledge an unfencing. The DC limits the number of such commands.
 type delayedRun struct {
 	action    step.RunFence
 	due       time.Duration
@@ -99,7 +99,7 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.unfences() {
-				run.Timeout -= l.Now.Mono - d.due // The other nodes may count the timeout from their answers.
+				run.Timeout -= l.Now.Mono - d.due // The other nodes may have started counting when they acknowledged.
 			} else if d.action.Device.Unfences {
 				l.cutOffTargets[run.ID] = run.Target
 			}
@@ -150,8 +150,8 @@ func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) b
 	return true
 }
 
-// hasConfigurationOf reports whether this node's configuration is at least as new as that of the DC was
-// when the DC gave the order.
+// hasConfigurationOf reports whether this node's configuration is at least as new as the one from which the DC ordered
+// the device run f.
 func (l *Node) hasConfigurationOf(f *wire.FenceRun) bool {
 	return cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0
 }
@@ -209,17 +209,17 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the stack was restarted under running services, which are not probed yet"
 
-// OnCutOff is called when this node learns that it was cut off from its disks during an absence. It
-// resets the machine if resources from before the fencing are still running. Without the reset,
-// those resources could write to the disks again, because unfencing comes before probing.
+// OnCutOff is called when this node learns that a fence device cut it off from its disks while it was away. It resets
+// the machine if resources from before the fencing are still running. The cluster unfences a node before it probes the
+// node's resources, so those resources could otherwise write to the disks again.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() && l.usesUnfencing() {
 		l.resetAfterFencing(straysWhy)
 	}
 }
 
-// usesUnfencing reports whether the configuration lets anyone unfence this node. If it no longer does, the node
-// counts as cut off forever, even after a reboot.
+// usesUnfencing reports whether the configuration enables unfencing. If it does not, the caller must ignore that this
+// node was once cut off. Only an unfencing clears that state, so it would otherwise last forever, even across reboots.
 func (l *Node) usesUnfencing() bool {
 	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return true

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// invokeDuringRefresh orders an operation of "fs" while the executor has yet to answer a refresh.
-// The executor gets the operation after it has forgotten the resource.
+// invokeDuringRefresh starts a refresh of the resource "fs", and submits op before the executor has answered. The
+// executor receives op after it has forgotten the resource.
 func invokeDuringRefresh(t *testing.T, op lrmd.Op) *Node {
 	t.Helper()
 	l := nodeRunning(t, orderedConfig, "fs")
@@ -29,14 +29,14 @@ func invokeDuringRefresh(t *testing.T, op lrmd.Op) *Node {
 	return l
 }
 
-func TestOperationOrderedDuringARefreshKeepsItsPendingRecord(t *testing.T) {
+func TestRefreshKeepsPendingRecordOfConcurrentOperation(t *testing.T) {
 	l := invokeDuringRefresh(t, stopOfFS)
 	if r := l.history.Resource("fs"); r == nil || !history.IsPending(r.Last()) {
 		t.Error("the running stop has no pending record, so a new DC would not wait for it")
 	}
 }
 
-func TestLostStartIsRepeatedAfterARefresh(t *testing.T) {
+func TestLostStartIsRepeatedAfterRefresh(t *testing.T) {
 	start := stopOfFS
 	start.Action = "start"
 	l := invokeDuringRefresh(t, start)
@@ -47,7 +47,7 @@ func TestLostStartIsRepeatedAfterARefresh(t *testing.T) {
 	}
 }
 
-func TestOperationCanceledBetweenTwoWatchesIsWithdrawn(t *testing.T) {
+func TestOperationIsWithdrawnIfCanceledWhileExecutorWatchIsDown(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	l.Now.Wall = time.Unix(1600000000, 0)
@@ -68,9 +68,9 @@ func TestOperationCanceledBetweenTwoWatchesIsWithdrawn(t *testing.T) {
 	}
 }
 
-// The repetition of a lost stop finishes before the new executor's snapshot is taken, and the
-// executor's answer arrives after that snapshot.
-func TestResultInASnapshotMayPrecedeTheAnswer(t *testing.T) {
+// A stop is repeated because its result was lost. The second attempt finishes so quickly that its result is in the new
+// executor's snapshot. That snapshot arrives before the executor has acknowledged the request.
+func TestResultMayArriveInSnapshotBeforeRequestIsAcknowledged(t *testing.T) {
 	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
 		l := nodeRunning(t, orderedConfig)
 		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

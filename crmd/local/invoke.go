@@ -57,10 +57,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node still runs an operation of the resource that began before
-// this node connected. The DC may have made its plan before the connection, without waiting for that
-// operation. A new action would then time out in the executor's queue, and its pending record would
-// hide the running operation from the next plan.
+// runsUnseenOp reports whether a remote node is still running an operation of the resource from before this node
+// connected to it. The DC may not have known of that operation when it planned the next action. That action must not be
+// submitted: it would time out in the executor's queue, and its pending record would hide the running operation from
+// the scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -130,8 +130,8 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 			delete(l.lastRequested, rsc)
 		}
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
-		// An agent that is already running continues. Its pending record must never be
-		// missing from the CIB, or the DC could plan conflicting actions.
+		// Erasing the history does not stop a running agent. Keep its pending record in the CIB at all times, or the DC
+		// could plan conflicting actions.
 		for _, op := range running {
 			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
@@ -142,11 +142,12 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
 }
 
-// withErasureNotice extends a write callback so that it tells the DC that a resource's last operation has ended.
-// A DC whose CIB daemon is down sees neither the result nor its deletion. It would record a timeout, which
-// for a stop means fencing. A DC that has seen the result ignores the notice.
+// withErasureNotice wraps the callback of a write that erases a resource's history. The wrapper also tells the DC that
+// the resource's last operation has ended. Without this notice, a DC whose CIB daemon is down would never see the
+// result. It would record a timeout, and a stop that times out gets the node fenced. A DC that has already seen the
+// result ignores the notice.
 //
-// A migrate_to is left to time out, because the record of that timeout makes the scheduler check the target.
+// No notice is sent for a migrate_to, because the record of its timeout makes the scheduler check the target node.
 func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, error)) func(cib.Version, error) {
 	if r == nil {
 		return then
@@ -168,7 +169,7 @@ func (l *machine) invokeOp(op lrmd.Op) {
 		l.lastRequested[op.Resource] = op.UserData
 	}
 	if i, known := l.history.Instance(op.Resource); known {
-		// The configuration may name another agent or other parameters by now.
+		// Use the agent and parameters of the running instance, because the configuration may have changed since.
 		switch op.Action {
 		case "stop":
 			op = i.Apply(op)
@@ -189,8 +190,9 @@ func (l *machine) migratesToRemote(op lrmd.Op) bool {
 	return op.Action == "migrate_to" && l.Remote(op.Params["CRM_meta_migrate_target"]) != ""
 }
 
-// checkRecordIsShared returns an error if another partition could take over without having seen
-// what this node has just written to the CIB.
+// checkRecordIsShared returns an error if another partition might take over the resources without seeing this node's
+// latest CIB writes. That is possible if this partition lacks quorum, or if a lost node may be active and is not fenced
+// yet.
 func (l *machine) checkRecordIsShared() error {
 	if !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") != "ignore" {
 		return errors.New("cannot activate resources on a remote node, because this partition has no quorum")
@@ -286,9 +288,9 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// resourcesWithHistory maps each resource that has a history on this machine, or is listed as active
-// there, to whether it has a failure. Only the DC records operations that were not answered in time, so the method
-// reads the CIB as well as the local history.
+// resourcesWithHistory returns the resources that have a history on this machine or are listed as active there. The
+// value in the map is true if the resource has a failure. The method reads the CIB as well as the local history,
+// because the failures of actions that the DC timed out are recorded only in the CIB.
 func (l *machine) resourcesWithHistory() map[string]bool {
 	list := map[string]bool{}
 	for id := range l.shownAsActive() {

@@ -78,7 +78,7 @@ func (l *Node) Proceed() {
 	}
 	l.SyncRecords()
 	if l.writesFor == id {
-		return // the DC repeated its request; it gets a confirmation when the write is done
+		return // The history is already being written, and the confirmation is sent when that is done.
 	}
 	if l.toWrite {
 		l.writesFor = id
@@ -99,9 +99,9 @@ func (l *Node) Proceed() {
 // bootAttrSince is the first protocol version whose DC maintains [nodes.BootIDAttr].
 const bootAttrSince = 3
 
-// dropOutdatedBootID deletes the ID of an earlier boot from this node's transient attributes when it
-// joins a DC that neither deletes those attributes nor updates the ID. Otherwise a later DC would also
-// delete the attributes of the present boot, such as promotion scores.
+// dropOutdatedBootID deletes the boot ID from this node's transient attributes if it dates from an earlier boot. This
+// is needed only under a DC of an older release, which does not maintain that attribute. A later DC would take the
+// stale ID as a sign of a reboot, and would delete valid attributes such as promotion scores.
 func (l *Node) dropOutdatedBootID() {
 	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
 	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {

@@ -31,9 +31,9 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// These fields hold the value that recordedLease returned at sentAt, echoedAt and the start of
-	// the lease. Later echoes prove that the other members have received the same self-fencing
-	// record.
+	// These fields are the lease lengths that the CIB recorded for this node (see recordedLease) at sentAt, at echoedAt
+	// and at the start of the lease. A length is used only after later echoes have proved that the other members
+	// received it too.
 	sentLimit, echoedLimit, limit time.Duration
 }
 
@@ -51,15 +51,16 @@ func (l *Node) hasValidLease() bool {
 	return l.Now.Mono < l.usableLease().Until
 }
 
-// usableLease returns the lease, shortened to what the ring's timeouts and this node's record allow.
+// usableLease returns the lease, limited to the length that the ring's timeouts allow and to the length that the CIB
+// records for this node.
 func (l *Node) usableLease() step.Lease {
 	e := &l.lease
 	return step.Lease{From: e.from, Until: min(e.until, e.from+min(leaseLength(l.Timeouts), e.limit))}
 }
 
-// inheritLease continues the lease of an earlier controller of this boot. No echo returns while the ring
-// forms again, so a controller that is restarted during that pause could not feed the watchdog otherwise.
-// The other nodes wait for the end of that lease anyway.
+// inheritLease returns a lease that continues the one held by the previous controller process on this node. Without it,
+// a controller that restarts while the ring is forming could not feed the watchdog, because no echo returns during that
+// time. Continuing the lease is safe, because the other nodes wait for it to expire anyway.
 func inheritLease(old step.Lease) lease {
 	return lease{from: old.From, until: old.Until, limit: old.Until - old.From}
 }
@@ -74,9 +75,9 @@ func (l *Node) recordedLease() time.Duration {
 	return l.waitWith(l.uuid, minLease) - feedDelay - l.timeoutOf(l.uuid)
 }
 
-// confirmRingLasted reports whether echoes prove that the ring was intact up to the specified time.
-// The quorum view cannot prove that, because the view lags. If the time has passed and the proof is
-// missing, the method requests an echo.
+// confirmRingLasted reports whether echoes prove that the ring stayed intact until the given time. The quorum view is
+// no proof of that, because it lags behind the ring. If that time has passed and there is no proof yet, the method
+// requests an echo.
 func (l *Node) confirmRingLasted(until time.Duration) bool {
 	if l.lease.from < until && l.Now.Mono >= until {
 		l.requestEcho()

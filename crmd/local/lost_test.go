@@ -26,10 +26,10 @@ func takeRequests(l *Node) []step.Execute {
 	return list
 }
 
-// The executor dies before it answers a request, so the controller retries the request. The new
-// executor then reports the operation as lost again. The controller misses that report if it has
-// not resubscribed to the executor's results yet.
-func TestLostOperationIsRepeatedOnceAfterARetriedRequest(t *testing.T) {
+// The executor dies before it answers a request. The new executor's snapshot lists the operation as lost. The
+// controller retries the request, which makes the executor report the same loss a second time. That second report may
+// arrive before or after the answer, or be missed. In each case the operation must be repeated exactly once.
+func TestLostOperationIsRepeatedOnlyOnceWhenRequestIsRetried(t *testing.T) {
 	for _, report := range []string{"missed", "before the answer", "after the answer"} {
 		l := nodeRunning(t, orderedConfig)
 		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

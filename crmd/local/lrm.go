@@ -59,11 +59,12 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	}
 }
 
-// recordMissedResults records the results that arrived while the controller was not watching the
-// executor. A comparison of the executor's snapshot with the history would miss some results,
-// because a newer operation record replaces an older one. For example, a start replaces the
-// preceding probe. For the same reason, a refresh leaves lastResults alone: the executor may keep a
-// result that the refresh has erased here, and that result must not be taken for a new one.
+// recordMissedResults records the results that arrived while the controller was not watching the executor. It finds
+// them by comparing the executor's snapshot with lastResults. The history is not suitable for that comparison, because
+// it does not keep every result. For example, a start replaces the record of the preceding probe.
+//
+// A refresh does not clear lastResults either. The executor may still have a result that the refresh erased from the
+// history, and that result must not be mistaken for a new one.
 func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.storeResult(res) || waited {
@@ -78,9 +79,9 @@ func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	}
 }
 
-// dropVanished ends an accepted operation that left the executor without a trace while the
-// controller was not watching. It was canceled, or it ran and a refresh then erased its result. If
-// it may have changed its resource, that resource is probed again.
+// dropVanished ends an operation that the executor accepted but no longer knows. While the controller was not watching,
+// the operation was either canceled, or it ran and a refresh erased its result. A one-shot operation may have changed
+// the state of its resource, so the resource is probed again.
 func (l *machine) dropVanished(op lrmd.Op) {
 	if _, oneShot := l.unfinishedOps[op.UserData]; !oneShot {
 		l.LRMResult(lrmd.Result{Op: op, Status: lrmd.StatusCancelled})
@@ -103,7 +104,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 		}
 	}
 	l.history.Restore(kept, l.NodeState(l.uuid))
-	// An operation stays pending until its result is recorded, because the DC may plan after any write.
+	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.
 	restored := keysIn(kept)
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
 		if op := l.unfinishedOps[key]; !restored[key] {
@@ -151,12 +152,12 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 	if l.on == 0 {
 		l.history.KeepLocks(l.NodeState(l.uuid))
 		if document.Get(l.NodeState(l.uuid), "expected") == "down" && l.Runs(l.uuid) {
-			// The node left with active resources, and only the old history shows them until they are
-			// probed. If the node is lost before the DC has admitted it, it must be fenced.
+			// This node left while resources were active, and the new history does not show them until they are probed.
+			// Mark the node as an expected member, so that it is fenced if it is lost before its join completes.
 			document.Set(state, "expected", "member")
 		}
 	}
 	document.Add(state, "lrm", "id", l.uuid)
-	l.ownWrite(statusUpdate(state), nil) // The replacement needs an element to replace.
+	l.ownWrite(statusUpdate(state), nil) // Create the lrm element if necessary, so that it can be replaced.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
 }

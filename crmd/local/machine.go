@@ -36,14 +36,14 @@ type machine struct {
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
-	// The unanswered map holds the keys of the accepted operations that may never have reached
-	// the executor.
+	// The unanswered map has the keys of the operations that count as accepted although the executor never answered. It
+	// may never have received them.
 	unanswered map[string]bool
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.
 	refusals map[string]error
-	// releasedIDs lists the resources that the latest list of active resources omitted as released, and
-	// that have had no operation since.
+	// releasedIDs lists the resources that were left out of the latest list of active resources because the cluster no
+	// longer manages them. A resource is removed from releasedIDs at its next operation.
 	releasedIDs []string
 	// repeatsEndBy is the time by which all repeated operations must have a result.
 	repeatsEndBy time.Duration

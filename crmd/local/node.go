@@ -119,9 +119,9 @@ func (l *Node) Configured() {
 	l.noteMigratableResources()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// Take over the watchdog state from the CIB, because a killed controller may have left the
-		// watchdog armed. That state may also date from before a reboot, so it is not trusted if
-		// the first attempt to feed the watchdog fails.
+		// Read the watchdog's state from the CIB, because the previous controller may have been killed with the
+		// watchdog armed. That state could instead date from before a reboot, so it is discarded if the first attempt
+		// to feed the watchdog fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0

@@ -125,16 +125,19 @@ func (l *Node) OnFail(f *wire.Fail) {
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: "resource " + f.Resource + " is not known on " + m.name}})
 		return
 	}
-	// The failure shares the last call ID, because the executor gives the following ones to the recovery.
+	// Reuse the last call ID for the failure, so that the recovery's operations get higher IDs and count as later.
 	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// keepsGuestKnown reports whether the scheduler needs the history of rsc to know about a guest node
-// that still runs resources. That is the case if rsc is the guest's connection or container and is no
-// longer configured, because no probe would restore its history. It is also the case for a connection
-// that is still configured, because the guest may be removed before the probe. The result is false
-// after a failed stop, because deleting that record confirms that rsc is down.
+// keepsGuestKnown reports whether the history of rsc must be kept, because the scheduler would otherwise lose track of
+// a guest node that still runs resources. No probe restores the history of a resource that is no longer configured. The
+// result is therefore true for:
+//
+//   - the guest's container, if it has been removed from the configuration;
+//   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
+//
+// The result is false after a failed stop, because deleting that failure is the way to confirm that rsc is down.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {

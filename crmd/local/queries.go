@@ -30,8 +30,9 @@ func (l *Node) anyActive() bool {
 	return len(l.possiblyActive()) > 0 || l.hasStrays() || l.awaitsMigration()
 }
 
-// awaitsMigration reports whether a resource may arrive from another node. Without fencing, the record of a
-// migration can outlive its source, and nothing could be done about the resource anyway.
+// awaitsMigration reports whether a live migration may bring a resource to this node. It returns false if fencing is
+// disabled. In that case the record of a migration can remain long after its source node is gone, and nothing could be
+// done about the resource anyway.
 func (l *Node) awaitsMigration() bool {
 	return l.Root != nil && l.Options.Bool("stonith-enabled") && l.IsMigrationTarget(l.uuid)
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// OnMemberJoined handles the join of any member, including this node. If fencing is disabled, the
-// member may bring resources that the DC took for stopped when it gave its earlier orders. The
-// activations that still wait in an executor's queue are therefore canceled, and the DC plans them
-// again. With fencing, the DC gives no such order until the absent member is known to run nothing.
+// OnMemberJoined is called when any member joins, including this node. If fencing is disabled, it cancels the starts,
+// promotions and migrations that are still queued in an executor, and the DC plans them again. The reason is that the
+// new member may be running resources that the DC assumed to be stopped. With fencing enabled, the DC makes no such
+// assumption about an absent node.
 func (l *Node) OnMemberJoined() {
 	if l.Root == nil || l.Options.Bool("stonith-enabled") {
 		return
@@ -38,8 +38,9 @@ func (l *machine) cancelQueuedActivations() {
 	}
 }
 
-// isOrderedByDC reports whether a transition key comes from a DC. The repetition of a lost operation
-// has a key of the node's own. Canceling the repetition would hide that the first attempt may have run.
+// isOrderedByDC reports whether a transition key was assigned by a DC. When a node repeats an operation whose result
+// was lost, it makes up a key itself. Such a repetition must not be canceled, because that would hide that the first
+// attempt may have run.
 func isOrderedByDC(key string) bool {
 	k, err := graph.ParseKey(key)
 	return err == nil && k.TransitionID >= 0

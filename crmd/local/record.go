@@ -75,7 +75,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	}
 	l.calls = max(l.calls, res.CallID)
 	if res.Lost && res.CallID > 0 && !changed && !waited {
-		return // A retried request has brought the result that the snapshot already had.
+		return // This is a duplicate: the snapshot had the result, and a retried request returned it again.
 	}
 	if l.repeatIfLost(res) {
 		return
@@ -127,8 +127,9 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes the failures that later failures have displaced from a resource's
-// last_failure record. If such a monitor is still needed, the scheduler orders it again.
+// forgetDisplacedFailures deletes the records of a resource's monitors that hold a failure. A failure moves to such a
+// record when a later failure takes its place in the last_failure record. The scheduler starts those monitors again if
+// they are still needed.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -160,8 +161,8 @@ func (l *machine) record(res lrmd.Result) {
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
-		// Writing the result has overwritten the pending record of any operation that is
-		// queued behind this one.
+		// If another operation is queued behind this one, the result has just overwritten its pending record. Write
+		// that record again.
 		for _, op := range l.runningOps(res.Op.Resource) {
 			l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 		}

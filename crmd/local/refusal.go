@@ -59,9 +59,9 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// withdrawUnsent withdraws the operations that never arrived at the executor. One-shot operations
-// are an exception if the executor has restarted. The previous executor may have received them, so
-// they count as lost instead.
+// withdrawUnsent withdraws the unanswered operations that are missing from the executor's snapshot, because they never
+// reached it. If the executor has restarted, its predecessor may have received them. In that case only recurring
+// operations are withdrawn, and one-shot operations count as lost.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {

@@ -28,15 +28,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This node is attached to a remote node while the history shows the remote connection resource as
-// running here. An attached node runs the DC's actions on the remote node, and is the only writer
-// of the remote node's history. The connection resource belongs to this node's executor, so its
-// history survives a restart of the controller.
+// This node is "attached" to a remote node while its history shows that the remote node's connection resource is
+// running here. It then runs the DC's actions on the remote node, and is the only writer of the remote node's history.
+// The connection resource belongs to this node's executor, so its history survives a restart of the controller.
 
 // Limits on how long a remote node may be silent.
 const (
 	defaultSilenceLimit = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
-	minSilenceLimit     = 3 * time.Second  // the minimum after a session ends, since this node may have been paused
+	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, as this node may have been paused
 )
 
 const timerRemote = "remote " // followed by the name of the remote node
@@ -186,7 +185,7 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results)+len(snap.Strays) == 0 {
-			l.erase(r, "transient_attributes") // the attributes date from before the remote node rebooted
+			l.erase(r, "transient_attributes") // the remote node has rebooted, so its attributes are stale
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
@@ -197,9 +196,8 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// detachBeforeAction detaches from a remote node before the connection stops or moves. This
-// node's writes about the remote node then all reach the CIB before the next connection
-// holder writes.
+// detachBeforeAction detaches from a remote node before its connection resource stops or migrates. This ensures that
+// all of this node's writes about the remote node reach the CIB before those of the node that takes over.
 func (l *Node) detachBeforeAction(name, action string) {
 	r := l.remotes[name]
 	switch {

@@ -49,18 +49,17 @@ func (l *Node) writeRemoteState(r *remote) {
 		for _, res := range held {
 			l.record(res)
 		}
-		// Clear node_fenced last. While the start of the connection resource is pending, the
-		// scheduler still sees the earlier failure. Without node_fenced, the scheduler would fence
-		// the remote node again.
+		// Clear node_fenced last. The scheduler sees the connection's earlier failure until the new start has been
+		// recorded. If node_fenced were cleared before that, the scheduler would fence the remote node again.
 		if !r.leaving {
 			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
 	})
 }
 
-// isAnotherMachine reports whether a remote node's history shows active resources at another address,
-// none of which the machine at the present address knows. Its snapshot must not replace that history
-// before the node has been fenced.
+// isAnotherMachine reports whether a remote node's connection now seems to lead to a different machine, while the old
+// machine may still be running resources. The signs are that the address has changed, and that the new snapshot has
+// none of the resources that the history shows as active. The history must then be kept until the node has been fenced.
 func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
 	if r.guest || recorded == "" || recorded == r.address || !l.Runs(r.name) || !l.Options.Bool("stonith-enabled") {
@@ -80,8 +79,8 @@ func (l *Node) compareRemotes() {
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		case len(r.held) == 0 && l.isContested(r):
-			// After a partition, two cluster nodes may both claim the connection until one
-			// of them notices that it is no longer connected.
+			// Check again later. After a partition, two cluster nodes may both claim the connection until one of them
+			// notices that it is no longer connected.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		default:
 			l.writeRemoteState(r)
@@ -159,10 +158,10 @@ func (l *Node) noteFailedConnect(name string) {
 	}
 }
 
-// failBundleContainer records a failure of a bundle's container when the remote daemon in it
-// shuts down, because the container exits with the daemon. Otherwise the container's monitor
-// might notice only a minute later. Meanwhile, one node after another would fail to connect and
-// be banned, until no node was allowed to connect to the recovered container.
+// failBundleContainer records a failure of a bundle's container when the remote daemon inside it shuts down, because
+// the container exits with the daemon. The container's monitor might take a minute to notice that. During that minute,
+// one node after another would fail to connect and be banned from running the connection. In the end, no node could
+// connect to the recovered container.
 func (l *Node) failBundleContainer(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {

@@ -45,7 +45,7 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	l.Log(step.Warn, "running an operation again because its result is unknown", "why", res.ExitReason,
 		"resource", op.Resource, "action", op.Action, "key", r.key)
 	op.UserData = r.key
-	// The new pending record tells the DC that the timeout begins again, so record-pending does not apply.
+	// Write a pending record even if record-pending is false, because it makes the DC restart its timeout.
 	op.Params = maps.Clone(op.Params)
 	delete(op.Params, "CRM_meta_record_pending")
 	l.recordPending(op)
@@ -81,9 +81,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults splits an executor's snapshot in two. The second return value holds the results
-// that the controller still has to handle: those that it is waiting for, and those of operations that
-// died with the executor. The first return value is the snapshot without those results.
+// splitLostResults separates an executor's snapshot into two parts. The first is the snapshot without the results that
+// the controller still has to handle, and the second lists those results. They include the results that the controller
+// is waiting for, and those of operations that were interrupted when the executor died.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

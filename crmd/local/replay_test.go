@@ -15,9 +15,9 @@ import (
 
 var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", UserData: "1:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f"}
 
-// A stop ends just after the executor has forgotten the resource, so the executor keeps the result.
-// The result overtakes the answer to the refresh.
-func TestNewWatchDoesNotReplayAResultFromBeforeARefresh(t *testing.T) {
+// During a refresh, a stop finishes just after the executor has forgotten the resource, so the executor keeps the
+// stop's result. The controller receives that result before the executor's answer to the refresh.
+func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	stopped, started := lrmd.Result{Op: stopOfFS, CallID: 1}, lrmd.Result{Op: startOfFS, CallID: 2}
@@ -33,7 +33,7 @@ func TestNewWatchDoesNotReplayAResultFromBeforeARefresh(t *testing.T) {
 	}
 }
 
-func TestRecoveryIsNewerThanASimulatedFailure(t *testing.T) {
+func TestRecoveryIsRecordedAsNewerThanInjectedFailure(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "ip", "web")
 	for _, rsc := range []string{"web", "ip", "fs"} {
 		l.OnFail(&wire.Fail{To: l.Cfg.Self, Resource: rsc})

@@ -73,7 +73,7 @@ func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 }
 
 // The executor dies after it has saved a result, but before the controller has received it.
-func TestSelfStopContinuesAfterAResultInTheSnapshotOfANewExecutor(t *testing.T) {
+func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	results := []lrmd.Result{{Op: opOfFS("start", 1, 0), CallID: 1}}
 	l.ready, l.boot, l.alone = true, "1", true
@@ -89,7 +89,7 @@ func TestSelfStopContinuesAfterAResultInTheSnapshotOfANewExecutor(t *testing.T) 
 }
 
 // The executor keeps the last result of each action, so a lost result can be months old.
-func TestNewControllerDoesNotRepeatASupersededOperation(t *testing.T) {
+func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 	for _, op := range []lrmd.Op{opOfFS("stop", 1, 0), opOfFS("monitor", 1, 7)} {
 		lost := lrmd.Result{Op: op, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
 		start := opOfFS("start", 2, 0)
@@ -108,7 +108,7 @@ func TestNewControllerDoesNotRepeatASupersededOperation(t *testing.T) {
 
 // The executor keeps the result of a lost stop until the repetition has ended. A failure record for
 // that result would get the node fenced.
-func TestLostStopIsNotAFailureWhileItIsRepeated(t *testing.T) {
+func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 	results := []lrmd.Result{
 		{Op: opOfFS("start", 2, 0), CallID: 1},
 		{Op: stopOfFS, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true},

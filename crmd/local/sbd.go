@@ -66,9 +66,9 @@ func (l *Node) configureSBD() {
 	}
 }
 
-// addressedSlot returns the SBD slot to which fence devices send this node's poison pills. Without such a
-// device it returns the node's name, because a device may be added while the node is away. If the devices
-// disagree, the result lists their slots, and no watcher matches it.
+// addressedSlot returns the SBD slot to which fence devices send this node's poison pills. If no device sends any, it
+// returns the node's name, because a device may be added while the node is away. If the devices use different slots, it
+// returns all of them in one string, which deliberately matches no watcher's slot.
 func (l *Node) addressedSlot() string {
 	if !sendsPills(document.Section(l.Root, "resources")) {
 		return l.name
@@ -140,13 +140,15 @@ func (l *Node) isSafeFromFencing() bool {
 	return !l.fenced && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
-// NoteMissedOrders records that another partition may have ordered this node's fencing until now. A node that
-// was paused goes from one quorate ring straight to the next, so no quorum view shows that partition.
+// NoteMissedOrders records that another partition may have decided to fence this node, at any time until now, without
+// this node's knowledge. The quorum views do not always reveal this risk: a node that was paused goes straight from one
+// ring with quorum to the next.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
-// NoteReturningMembers must be called for each change of the group. A member that leaves and joins in one
-// change has been in another ring. That ring may have fenced this node, unless fencing needs quorum and the
-// members that stayed have quorum without the vote of a quorum device.
+// NoteReturningMembers checks whether a returning member may have started to fence this node. Call it for each change
+// of the group. A member that both leaves and joins in one change has been in another ring, which may have started a
+// fencing. That is ruled out only if fencing requires quorum, and the members that stayed have quorum even without a
+// quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32
@@ -210,9 +212,8 @@ func (l *Node) CheckedInVain() error {
 	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
-// SentInVain returns an error if the target of a fence device run may have missed its SBD poison
-// pill. That happens if the target stopped watching the SBD disks during the run, which an outdated
-// CIB does not show.
+// SentInVain returns an error if the target of a fence device run may have missed its SBD poison pill. That is the case
+// if the target is no longer known to watch the SBD disks, or if this node's CIB is too old to tell.
 func (l *Node) SentInVain(id string) error {
 	for _, p := range l.mailbox.pills {
 		switch {

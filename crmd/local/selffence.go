@@ -82,7 +82,7 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
 	case m == bySBD && l.mayHaveSBDRival():
-		// That partition has not seen the retraction, and does not need this one's consent to fence.
+		// Keep watching the disks. Another partition may not have seen the retraction, and can still fence this node.
 	case l.lease.from <= last.endedAt:
 		// A successful write does not prove that the other nodes saw the retraction. The CIB also
 		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
@@ -94,8 +94,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	}
 }
 
-// isAcknowledged reports whether the write w has retracted a self-fencing record. The write must
-// have succeeded in the current ring, and that ring must have quorum.
+// isAcknowledged reports whether w is the retraction of a self-fencing record and has succeeded in the current ring. It
+// returns false if that ring has no quorum.
 func (l *Node) isAcknowledged(w *recordWrite) bool {
 	return w != nil && w.value == recordRetracted && w.ok &&
 		l.hasQuorum() && w.ring == l.Quorum.Ring && l.Ring.Seq <= w.ring.Seq
@@ -124,9 +124,10 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	})
 }
 
-// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may.
-// Without quorum the records do not matter, because the node cannot retract them then. In that case
-// no-quorum-policy decides what starts, unless the start would only get the node reset.
+// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the node
+// must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check is
+// skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its armed
+// watchdog would reset it; otherwise no-quorum-policy decides.
 func (l *Node) whyNotProtected() string {
 	switch {
 	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && l.isArmed():

@@ -81,7 +81,8 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops replaces a graph that a failed stop or demotion has blocked.
+// replanStops asks the scheduler for a new graph after a failed stop or demotion has blocked the current one. The stops
+// that were still waiting may then run only as part of a graph.
 func (l *Node) replanStops() {
 	for _, id := range l.waitingStops() {
 		l.selfStop.held[id] = true
@@ -177,10 +178,10 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 	return m
 }
 
-// stopRemaining stops the most recently started resource that the graph did not stop. It reports whether a
-// resource remains that cannot be stopped.
+// stopRemaining stops the most recently started resource among those that the graph did not stop. It returns true if
+// some active resource cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
-	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // only the scheduler knows the parameters of unprobed resources
+	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // this method cannot stop an unprobed resource
 	var last *history.Resource
 	newest := -1
 	for _, r := range l.possiblyActive() {
@@ -211,7 +212,7 @@ func (l *Node) stopRemaining() (failed bool) {
 	return failed
 }
 
-// runUnordered runs an operation that no DC has ordered.
+// runUnordered runs an operation on this node's own initiative, without a command from a DC.
 func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	s := &l.selfStop
 	if op.Action == "stop" && m == l.machine {

@@ -49,7 +49,7 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	return ops, names
 }
 
-func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
+func TestFailedStopBlocksOtherStopsOnlyIfOrderingIsMandatory(t *testing.T) {
 	ignored := strings.Replace(orderedConfig, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string
@@ -69,7 +69,7 @@ func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutADCAlsoStopsUnprobedResources(t *testing.T) {
+func TestNodeWithoutDCAlsoStopsUnprobedResources(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Strays: []string{"fs", "app", "deleted"}})

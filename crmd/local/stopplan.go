@@ -46,9 +46,9 @@ func (l *Node) planStops() {
 	l.holdUnplanned(host.Active)
 }
 
-// holdUnplanned keeps a configured resource running if the scheduler refuses to stop it, for
-// example because a blocked resource needs it. This is safe only if the other nodes must fence this
-// node before they start the resource. Otherwise holdUnplanned does nothing.
+// holdUnplanned keeps each configured resource running for which the scheduler planned no stop, for example because a
+// blocked resource depends on it. That is safe only if the other nodes have to fence this node before they start the
+// resource. The method therefore does nothing if fencing is disabled or this node is already fenced.
 func (l *Node) holdUnplanned(active []selfstop.Resource) {
 	if l.fenced || !l.Options.Bool("stonith-enabled") {
 		return
@@ -121,9 +121,9 @@ func (l *Node) describeUnprobed() []selfstop.Resource {
 	return list
 }
 
-// guestToStop returns the machine of a guest node whose resources must be stopped before its
-// container, and nil otherwise. An unreachable guest, or a guest with a failed stop, also yields
-// nil. Stopping the container then ends the guest's resources.
+// guestToStop returns the machine of the named guest node if the guest's resources must be stopped before its
+// container, and nil otherwise. It also returns nil if the guest is unreachable or a stop inside it has failed. In
+// those cases, stopping the container is what stops the guest's resources.
 func (l *Node) guestToStop(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {

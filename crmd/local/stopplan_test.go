@@ -15,7 +15,7 @@ import (
 
 // The unmanaged resource "app" needs "fs" and has failed to stop, so the scheduler does not stop
 // "fs". The node stops "fs" anyway only if fencing is disabled.
-func TestShutdownWithoutDCKeepsWhatABlockedResourceNeeds(t *testing.T) {
+func TestShutdownWithoutDCKeepsDependenciesOfBlockedResource(t *testing.T) {
 	const app = `<primitive id="app" template="dummy">`
 	const unmanaged = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	for fencing, want := range map[string][]string{"true": nil, "false": {"stop fs"}} {
@@ -36,7 +36,7 @@ func TestShutdownWithoutDCKeepsWhatABlockedResourceNeeds(t *testing.T) {
 
 // The parameter "device" of the resource "fs" is reconfigured while "fs" is starting. The node then
 // stops its resources without a DC. The stop must use the parameters of the start.
-func TestOwnStopBehindARunningStartGetsItsParameters(t *testing.T) {
+func TestStopWithoutDCUsesParametersOfUnfinishedStart(t *testing.T) {
 	for name, finished := range map[string]bool{"control": true, "start still running": false} {
 		t.Run(name, func(t *testing.T) {
 			l := nodeRunning(t, strings.Replace(orderedConfig, `value="false"`, `value="true"`, 1))

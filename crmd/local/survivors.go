@@ -32,8 +32,8 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced {
 		return names
 	}
-	// The CIB may have lost its status section, and with it the record of the fencing. The only
-	// remaining evidence of the fencing is then a resource that was recovered on another node.
+	// The node is not marked as fenced, but the CIB may have lost that mark together with its status section. So return
+	// only the resources that were recovered on another node, which proves that there was a fencing.
 	return slices.DeleteFunc(names, func(id string) bool {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)

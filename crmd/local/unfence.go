@@ -38,7 +38,7 @@ func (l *Node) OnAnswer(from messaging.MemberID, a *wire.Answer) {
 	}
 }
 
-// whyNotUnfence returns why an unfencing order must not be run any more, or "".
+// whyNotUnfence returns why a waiting unfencing must be canceled, or "" if it may still run.
 func (l *Node) whyNotUnfence(d delayedRun) string {
 	run := &d.action.Run
 	switch {

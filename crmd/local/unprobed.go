@@ -24,15 +24,15 @@ func expectsActive(op lrmd.Op) bool {
 	return op.Interval > 0 && targetRC(op) != int(outcome.NotRunning)
 }
 
-// precedesProbe reports whether op is a recurring monitor of an active resource that still needs a
-// probe. A resource needs a probe if its history has no one-shot operation.
+// precedesProbe reports whether op is a recurring monitor of a resource that is expected to be active but has not been
+// probed. A resource counts as not probed if its history has no one-shot operation.
 func (l *machine) precedesProbe(op lrmd.Op) bool {
 	r := l.history.Resource(op.Resource)
 	return expectsActive(op) && (r == nil || r.Last() == nil)
 }
 
-// precedesProbeIn reports whether the result of op would suppress a probe that is still needed
-// according to an executor's snapshot.
+// precedesProbeIn reports whether recording the result of op would keep the scheduler from probing a resource that
+// needs a probe. It uses an executor's snapshot to decide whether the probe is needed.
 func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
 	showsState := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.ShowsState() }
 	if slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return showsState(r.Op) }) {

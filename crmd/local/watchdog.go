@@ -27,8 +27,8 @@ const (
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
-	// maxElectionWait is how long a restarted controller waits for a DC, or for a paused ring,
-	// before it feeds the watchdog anyway.
+	// maxElectionWait is how long a restarted controller waits for a DC to be elected, or for the ring to deliver
+	// messages again. After that time, it feeds the watchdog without having joined.
 	maxElectionWait = 2 * time.Second
 )
 
@@ -44,11 +44,12 @@ type watchdog struct {
 	waits     []watchdogWait
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
-	// orders holds the orders to fence this node by its watchdog whose cause still holds.
+	// The orders field lists the commands to fence this node by its watchdog. A command is removed when the cause of
+	// the fencing ends.
 	orders []wire.FenceRun
-	// timedOutWaits holds, for each fencing target, the start time of a wait for its watchdog
-	// that timed out. An entry is kept while its target stays away. The next fencing attempt
-	// continues the wait, because a target may need more time than one attempt allows.
+	// timedOutWaits remembers the waits for other nodes' watchdogs that timed out. It maps each target to the time at
+	// which its wait began. The next fencing attempt continues that wait, because a target may need longer than one
+	// attempt allows. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view that the waits last saw
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
@@ -60,15 +61,15 @@ type watchdogReport struct {
 	note         string
 }
 
-// isBeingFenced reports whether this node has stopped feeding its watchdog on the order of a DC.
+// isBeingFenced reports whether a DC has told this node to stop feeding its watchdog.
 func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
 	run   wire.FenceRun
-	told  messaging.MemberID // the target's controller at the time of the order; a new one would feed the watchdog
+	told  messaging.MemberID // the target's controller when the wait began; a restarted one would feed again
 	lasts time.Duration
-	away  time.Duration // since when the current ring has had quorum without the target, or 0
+	away  time.Duration // when the current ring began to have quorum without the target, or 0
 	until time.Duration
 }
 
@@ -134,7 +135,7 @@ func (l *Node) watchdogTick() {
 		w.note = l.whyWatchdogUnsafe()
 	}
 	if w.armed > 0 && l.isReliedOn(byWatchdog) && (l.Quorum.Quorate || l.mayHoldResources()) {
-		timeout = w.armed // The watchdog stays as it is until its record has been retracted.
+		timeout = w.armed // Keep the watchdog armed until this node's self-fencing record is retracted.
 	}
 	l.dropUnneededOrders()
 	if timeout > 0 || w.armed > 0 {
@@ -181,11 +182,12 @@ func (l *Node) logWithheldFeed(why string) {
 	}
 }
 
-// mustAwaitOffer reports whether this controller must wait for a join offer from the DC
-// before feeding the watchdog. This applies if an earlier controller armed the watchdog.
-// The DC sends no offer to a controller that keeps crashing. If each new process fed the
-// watchdog, such a node could never be fenced. A missing offer is not a refusal while there is no DC,
-// or while the ring delivers nothing. The lease alone limits the feeding then.
+// mustAwaitOffer reports whether this controller must wait for a join offer from the DC before it feeds a watchdog that
+// an earlier controller armed. The DC sends no offer to a controller that keeps crashing, so the watchdog then resets
+// the node. If each new process fed the watchdog at once, such a node could never be fenced.
+//
+// No offer can arrive while there is no DC or the ring delivers no messages. In those cases the wait ends after
+// maxElectionWait, and the controller feeds the watchdog as long as its lease is valid.
 func (l *Node) mustAwaitOffer() bool {
 	ringPauses := l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
 	joinStalls := (l.DC == (messaging.MemberID{}) || ringPauses) && l.Now.Mono >= l.Started+maxElectionWait
@@ -241,7 +243,7 @@ func (l *Node) publishWatchdog() bool {
 		want.armed, want.lease = w.armed, leaseLength(l.Timeouts).Truncate(time.Millisecond)
 	}
 	shown := watchdogReport{fencing.Armed(state), fencing.Lease(state), document.Get(state, fencing.WatchdogNote)}
-	// An earlier write may still be on its way, and would replace what the CIB shows now.
+	// Compare with the last write too, because it may still be in transit and would overwrite what the CIB shows.
 	if shown == want && (w.published == nil || *w.published == want) {
 		return true
 	}
@@ -307,8 +309,9 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// dropUnneededOrders lets this node feed its watchdog again if the cause of its fencing has ended
-// before the reset. This is safe because no wait succeeds while the node can renew its lease.
+// dropUnneededOrders cancels the watchdog fencing of this node if its cause has ended, so that the node feeds its
+// watchdog again. This is safe because feeding needs a lease. While the node can renew its lease, no other node
+// concludes that the watchdog has reset it.
 func (l *Node) dropUnneededOrders() {
 	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(f wire.FenceRun) bool {
 		why := l.whyUnneeded(&f)
@@ -319,10 +322,9 @@ func (l *Node) dropUnneededOrders() {
 	})
 }
 
-// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. Even
-// if the old and new rings have the same members, a member may have formed a quorum with the target
-// in between. The waits continue only if the two rings also have consecutive sequence numbers. A
-// member's ring numbers always increase, so no ring can lie between them.
+// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. Having the same members
+// is not enough for a wait to continue: between the two rings, a member may have formed a quorum with the target. The
+// rings must also have consecutive sequence numbers, which proves that no other ring came between them.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -386,20 +388,22 @@ func (l *Node) AwaitWatchdogs() {
 	l.watchdog.waits = left
 }
 
-// isQuorateWithout reports whether this node has quorum in a ring that lacks the target, or in which
-// the target is unattended.
+// isQuorateWithout reports whether this node has quorum and the target is absent. A target that is in the ring but has
+// no controller may count as absent too; see isUnattended.
 func (l *Node) isQuorateWithout(target string) bool {
 	n := l.Peers.ByName(target)
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
 }
 
-// isUnattended reports whether a ring member has no controller, and can be treated like a node outside
-// the ring. Only a controller in the group can renew the lease. After the wait, the node has therefore
-// either been reset, or has never armed its watchdog in this boot and so has started nothing.
+// isUnattended reports whether a ring member has no controller, and can be treated as absent for watchdog fencing. Only
+// a controller in the group can renew the watchdog lease. When the wait for the watchdog ends, such a node has
+// therefore been reset, unless it has not armed its watchdog since booting. In that case it has started nothing.
 //
-// The exception is a node that has stayed in the ring with active resources. Its watchdog must be armed,
-// so the wait does not succeed until the ring has noticed the reset. Older releases expect that of every node.
-// A target of such a release is an exception too: it has no lease, and its controller feeds before it joins the group.
+// The result is false in three cases, so the fencing succeeds only after the node has left the ring:
+//
+//   - The node has stayed in the ring with active resources. Its watchdog must be armed, so a reset is expected.
+//   - A member runs an older release, which expects every target to leave the ring.
+//   - The node itself runs an older release, which has no lease and feeds the watchdog before it joins the group.
 func (l *Node) isUnattended(n *peer.Node) bool {
 	state := l.NodeState(n.UUID())
 	if fencing.Armed(state) > 0 && fencing.Lease(state) == 0 {
@@ -408,8 +412,8 @@ func (l *Node) isUnattended(n *peer.Node) bool {
 	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= recordsSince
 }
 
-// notePartitionRisk records the latest time at which another partition could have ordered this
-// node's fencing unnoticed. It must be called for every view of the ring.
+// notePartitionRisk records the current time if another partition could now be fencing this node without its knowledge.
+// It must be called for every view of the ring.
 func (l *Node) notePartitionRisk() {
 	rival := l.whyWatchdogUnsafe() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {

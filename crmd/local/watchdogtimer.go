@@ -5,9 +5,9 @@ package local
 
 import "github.com/quorate/quorate/crmd/step"
 
-// resumeWatchdogTicks sets the watchdog's timer if there is work for it again. It must be called after each
-// event. A node that uses no watchdog has no timer, but may have to wait for another node's watchdog, or
-// learn from a late answer that its own is armed.
+// resumeWatchdogTicks restarts the watchdog timer if it is needed again. Call it after each event. The timer is stopped
+// on a node that uses no watchdog. It is needed again if the node begins to wait for another node's watchdog, or if a
+// late answer from the executor shows that its own watchdog is armed.
 func (l *Node) resumeWatchdogTicks() {
 	if w := &l.watchdog; !w.timerSet && (w.armed > 0 || len(w.waits) > 0) {
 		w.timerSet = true

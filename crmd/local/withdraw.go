@@ -38,7 +38,7 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	l.findExemptions()
 	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
 	case onlyUnmanaged && l.withdrawing:
-		l.DropOut(daemons) // The other nodes have to recover what was stopped here.
+		l.DropOut(daemons) // The node has stopped its managed resources, and others must recover them.
 	case onlyUnmanaged:
 	case l.Options.Bool("stonith-enabled"):
 		return true
@@ -74,8 +74,9 @@ func (l *Node) ShutDownWithoutDC() {
 	}
 }
 
-// GiveUpShutdown ends the controller if the node is shutting down, because its executor is unusable. The service
-// manager does not restart the executor during a shutdown, so the resources could never be stopped.
+// GiveUpShutdown abandons a shutdown that is in progress, and ends the controller. Call it when the executor is
+// unusable. The service manager does not restart the executor during a shutdown, so the resources could never be
+// stopped.
 func (l *Node) GiveUpShutdown() {
 	if l.isShuttingDown() && !l.leaving {
 		l.abandonShutdown("the executor is unusable")
@@ -85,8 +86,9 @@ func (l *Node) GiveUpShutdown() {
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool { return len(l.accepted) > 0 || l.needsWatchdog() }
 
-// needsWatchdog is like mayHoldResources, but ignores running probes and monitors, which start nothing. A slow
-// probe would otherwise reset an idle node that has no quorum, such as the first node of a cold start.
+// needsWatchdog is like mayHoldResources, but ignores running probes and monitors, because they start nothing.
+// Otherwise the watchdog would reset an idle node that runs a slow probe without quorum. The first node of a cold start
+// is such a node.
 func (l *Node) needsWatchdog() bool {
 	for _, op := range l.accepted {
 		if op.Action != "monitor" {

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A leaseFile hands the watchdog's lease from one controller to the next within one boot. A lease that is
-// lost or out of date can only end too early, so the file is not synced. It is not safe for concurrent use.
+// A leaseFile stores the watchdog lease, so that a controller that restarts without a reboot can continue it. The file
+// is not synced, because a lost or outdated lease is safe: it only expires sooner. A leaseFile is not safe for
+// concurrent use.
 type leaseFile struct {
 	path, boot string
 	log        *slog.Logger

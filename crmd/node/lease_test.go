@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestLeaseIsInheritedOnlyWithinAKnownBoot(t *testing.T) {
+func TestLeaseIsInheritedOnlyIfBootIDIsKnownAndUnchanged(t *testing.T) {
 	lease := step.Lease{From: time.Second, Until: time.Minute}
 	for _, tt := range []struct {
 		writer, reader string

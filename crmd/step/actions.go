@@ -47,8 +47,8 @@ type (
 		Why    string
 		Err    error
 		Disarm bool // disarm the watchdog before leaving
-		// KeepSBD is set if the other nodes may still rely on this node to read its poison pills.
-		// The watchdog then resets the machine once the SBD watcher stops.
+		// KeepSBD is set if the other nodes may still rely on this node to read SBD poison pills. In that case the
+		// watchdog stays armed, and resets the machine if the SBD watcher stops.
 		KeepSBD bool
 	}
 	// Send multicasts a message.
@@ -148,7 +148,7 @@ type (
 		// that the node has quorum. A hung messaging daemon would not report a loss of
 		// quorum by itself.
 		IfQuorate bool
-		// DecidedAt is the time of the decision. A feed that comes too long after it must be dropped.
+		// DecidedAt is when the core decided to feed the watchdog. The shell must drop the action if it is too old.
 		DecidedAt time.Duration
 		// Lease is the current lease. It is kept for the next controller of this boot.
 		Lease Lease

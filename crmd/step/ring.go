@@ -14,8 +14,8 @@ type RingTimeouts struct {
 	// Consensus is how long a node waits for the others to agree on a new ring before it
 	// excludes those that have not answered.
 	Consensus time.Duration
-	// Hold is how long a new ring may deliver nothing while it waits for the quorum device, or for the
-	// quorum leases of lost nodes to expire.
+	// The Hold field is how long a new ring may pause the delivery of messages. The ring pauses while it waits for the
+	// quorum device, or for the quorum leases of lost nodes to expire.
 	Hold time.Duration
 }
 

@@ -11,7 +11,7 @@ type Vouch struct {
 	// The Sound field is set if this node is certainly not being fenced. The engine clears the
 	// field unless the messaging daemon confirms that the node has quorum.
 	Sound bool
-	// DecidedAt is the time of the decision. A report that comes too long after it must be dropped.
+	// DecidedAt is when the core created this action. The shell must drop the action if it is too old.
 	DecidedAt time.Duration
 	// Slot is the SBD slot to which fence devices send this node's poison pills.
 	Slot string

@@ -32,7 +32,8 @@ type Config struct {
 	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
-	// Lease is the last lease of an earlier controller of this boot, if that controller did not disarm the watchdog.
+	// Lease is the watchdog lease left by the previous controller process since the machine booted. It is zero if there
+	// was none, or if that controller disarmed the watchdog.
 	Lease step.Lease
 	// NewID returns a new UUID in its 36-character form.
 	NewID func() string
@@ -163,7 +164,8 @@ func (c *Cluster) Log(l step.Level, msg string, attrs ...any) {
 // Send multicasts a message to all controllers, including this one.
 func (c *Cluster) Send(m *wire.Message) {
 	if m.FenceRan != nil && c.Member == (messaging.MemberID{}) {
-		// If this answer were lost, this node, as the next DC, would wait for the device until its timeout.
+		// Keep the device's result until this controller is back in the group. If the result were lost and this node
+		// became the DC, it would wait for the device until the timeout.
 		c.heldAnswers = append(c.heldAnswers, m)
 		return
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// IsMigrationTarget reports whether a live migration may have brought a resource to a node, or may still
-// do so. Until migrate_from begins, only the source's history shows this. The result is false for a node
-// without a history, such as a fenced one.
+// IsMigrationTarget reports whether a live migration may have brought a resource to a node, or may still do so. It
+// reads the other nodes' histories, because the target has no record of the migration until migrate_from begins. It
+// returns false for a node without a history, such as a fenced one.
 func (c *Cluster) IsMigrationTarget(uuid string) bool {
 	if !c.HasHistory(uuid) {
 		return false
@@ -38,7 +38,8 @@ func (c *Cluster) IsMigrationTarget(uuid string) bool {
 	return false
 }
 
-// isUnsettled reports whether one of a migration's nodes has not acted on the resource since the migrate_to.
+// isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's
+// last operation on the source, or if its last operation on the target is older than the migrate_to.
 func (c *Cluster) isUnsettled(onSource, migrateTo *etree.Element, target string) bool {
 	if history.Last(onSource) == migrateTo {
 		return true

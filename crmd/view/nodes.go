@@ -32,8 +32,8 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return c.OutOfReach(n)
 }
 
-// OutOfReach returns why this partition must not fence a node on its own initiative, whatever the
-// cause was, or "" if it may.
+// OutOfReach returns why this partition may not fence a node on its own initiative, or "" if it may. A partition
+// without quorum may not fence nodes outside its ring, unless it is configured to ignore quorum.
 func (c *Cluster) OutOfReach(n *peer.Node) string {
 	if n.Ring || c.Quorum.Quorate || c.ignoresQuorum() {
 		return ""
@@ -41,9 +41,8 @@ func (c *Cluster) OutOfReach(n *peer.Node) string {
 	return "this partition has lost quorum, and " + n.Name + " may belong to one that has it"
 }
 
-// Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it
-// still does. While any member runs an older release, outages are not reported, so an outage
-// never counts as over.
+// Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it still does. Older releases
+// do not report outages. While any member runs one, only a clean shutdown of the node ends the need.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():

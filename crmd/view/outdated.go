@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// cibWait is how long a DC whose CIB may be outdated waits for the other nodes' CIB daemons before it
-// plans at all. A node that boots normally starts that daemon within a few seconds of joining the ring.
+// cibWait is how long a DC postpones scheduling if its CIB may be outdated, so that the other nodes can start their CIB
+// daemons. A booting node normally starts that daemon within a few seconds of joining the ring.
 const cibWait = 10 * time.Second
 
 // A CIBCheck says whether this node's CIB is known to hold every acknowledged write. Package crmd/local
@@ -19,7 +19,7 @@ const cibWait = 10 * time.Second
 type CIBCheck struct {
 	// Pending is set while the CIB daemon has not answered for the present ring and document.
 	Pending bool
-	// failedSince is when the CIB daemon first gave a negative answer, unless a positive one has followed.
+	// failedSince is when the CIB daemon first failed to confirm that the CIB is current. A confirmation clears it.
 	failedSince nodes.Mark
 }
 
@@ -41,9 +41,9 @@ func (c *Cluster) CIBWaitLeft() time.Duration {
 	return 0
 }
 
-// DistrustsCIB reports whether the DC must not start, promote or fence, because its CIB may be outdated.
-// A cluster that is allowed to run without a majority accepts that risk after a limited wait. It would
-// accept it at once if the nodes without a CIB daemon were switched off.
+// DistrustsCIB reports whether the DC must not start, promote or fence, because its CIB may be outdated. If the cluster
+// is allowed to run without a majority, the result is true only for a limited time. Such a cluster already accepts the
+// risk of an outdated CIB whenever the other nodes are switched off.
 func (c *Cluster) DistrustsCIB() bool {
 	return c.CIBCheck.failedSince.Set && (c.CIBWaitLeft() > 0 || c.needsMajority())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestOnlyClustersWithoutMajorityStopWaitingForCurrentCIB(t *testing.T) {
+func TestWaitForCurrentCIBIsLimitedOnlyIfClusterNeedsNoMajority(t *testing.T) {
 	in, out := messaging.Node{Member: true}, messaging.Node{}
 	for name, tc := range map[string]struct {
 		quorum messaging.QuorumView

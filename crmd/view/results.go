@@ -10,11 +10,12 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// VetFencing turns a successful fencing into a withdrawn one if its absent target may have rejoined
-// another quorum since the order. It returns any other event unchanged.
+// VetFencing marks a successful fencing as withdrawn if the target may have rejoined the cluster unnoticed. That is
+// possible if the target is absent, and other nodes may have had quorum without this node since the fencing was
+// ordered. Any other event is returned unchanged.
 //
-// That quorum had to fence this node before it started anything. This controller can have survived that
-// only if some device leaves its targets running.
+// The check applies only if some fence device leaves its targets running. The other nodes had to fence this node before
+// they started anything, and any other kind of device would have ended this controller.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.isPresent(e.Target) ||
 		!slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {

@@ -19,14 +19,15 @@ func (c *Cluster) MayUnfence() bool {
 	return c.HaveQuorum && (c.Quorum.Quorate || c.ignoresQuorum()) && c.Rival() == ""
 }
 
-// ShowsFenced reports whether the CIB shows a cluster node as a fencing leaves it: down and without a history.
+// ShowsFenced reports whether the CIB shows a cluster node as fenced, that is, expected to be down and without a
+// history.
 func (c *Cluster) ShowsFenced(n *peer.Node) bool {
 	return document.Get(c.NodeState(n.UUID()), "expected") == "down" && !c.HasHistory(n.UUID())
 }
 
-// InheritCutOffs marks the nodes that await unfencing according to the fencing history. If a DC of an
-// earlier release has cut a node off, the history is the only record of it. InheritCutOffs never
-// removes a mark, so clearing the history later loses nothing.
+// InheritCutOffs marks the nodes that still need unfencing according to the fencing history. This is needed because a
+// DC of an earlier release records only in the history that it has cut a node off. The marks remain even if the history
+// is cleared later.
 func (c *Cluster) InheritCutOffs() {
 	for _, n := range c.Peers.All() {
 		if n.Name != "" && c.ShowsFenced(n) && c.WasLastCutOff(n.Name) {
@@ -45,19 +46,21 @@ func (c *Cluster) WasLastCutOff(name string) bool {
 	return last >= 0 && c.HasCutOff(events[last])
 }
 
-// EndsCutOff reports whether a result shows that all unfencing devices have restored the target's access. For an
-// absent target, a client's request uses only the first level that works, which may be a power switch.
+// EndsCutOff reports whether a fencing result proves that all unfencing devices have restored the target's access. A
+// client's "on" request for an absent target does not prove that. It stops at the first level that works, which may be
+// just a power switch.
 func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 	return e.Action == "on" && e.State == fencing.StateSuccess &&
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 
-// HasCutOff reports whether the level that reported success for a fencing may have cut the target off and left it
-// running. Nothing shows whether the level's other devices stop the machine or only check a condition.
+// HasCutOff reports whether a successful fencing may have only cut off the target's access and left it running. One
+// such device in the fencing level is enough. The level's other devices might stop the machine, but they might also
+// just check a condition, and the configuration does not say which.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
-// cuttingLevels returns the levels that can have produced a result and that have a device which cuts nodes off. A
-// result names only the first device of its level.
+// cuttingLevels returns the fencing levels that may have produced the result e and that include a device which cuts
+// nodes off. There can be several, because a result names only the first device of its level.
 func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 	if c.Root == nil || e.Action == "on" || e.Device == "" {
 		return nil
@@ -91,10 +94,9 @@ func (c *Cluster) Rival() string {
 	return ""
 }
 
-// isOutOfAction reports whether an absent node is known not to be using the shared disks. This
-// includes a node that was shut down or switched off. Such a node may boot into another partition,
-// but it cannot unfence itself there, because it sees this partition as a rival; see
-// [Cluster.Rival].
+// isOutOfAction reports whether an absent node is known not to be using the shared disks. A node that was shut down or
+// switched off qualifies, even though it may since have booted into another partition. It cannot unfence itself there,
+// because it sees this partition as a rival; see [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -108,15 +110,14 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	}
 }
 
-// wonRaceAgainst reports whether this partition has cut a node off from the disks in such a way
-// that the node cannot have done the same in return.
+// wonRaceAgainst reports whether this partition has cut a node off from the disks, and that node cannot have cut off
+// this partition too. Two conditions must hold.
 //
-// The fence device must use disk reservations, because a node can revoke another node's reservation
-// only while it holds one itself. Such devices are recognized by the fact that they unfence on the
-// target. With any other device, two nodes can cut each other off.
+// First, the fence device must use disk reservations, because a node that has lost its reservation cannot revoke
+// another. Any device that unfences on the target is assumed to use them.
 //
-// All current members must also have seen the node leave. Otherwise the node may believe that a
-// member is still shut down, and conclude that it is free to unfence itself.
+// Second, all current members must have seen the node leave. If a member started later, the node may believe that this
+// member is still shut down, and conclude that it may safely unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	levels := c.cuttingLevels(r.Report().Event)
 	lacksReservation := func(l []fencing.Device) bool {

@@ -47,7 +47,7 @@ func TestOnlyHandshakeMessagesBypassVersionCheck(t *testing.T) {
 }
 
 // The messages of the first release carry no version range.
-func TestVoteWithoutAVersionRangeMeansVersionOne(t *testing.T) {
+func TestVoteWithoutVersionRangeMeansVersionOne(t *testing.T) {
 	type vote struct {
 		Round, Name, FeatureSet string
 		DC                      bool

@@ -59,7 +59,8 @@ type Message struct {
 // OutageSince is the first version that has [Outage].
 const OutageSince = 3
 
-// An Outage asks the DC to show which of the sender's daemons are unusable.
+// An Outage tells the DC which of the sender's daemons are unusable, so that the DC can show that in the cluster
+// status.
 type Outage struct {
 	// Daemons lists the names of the unusable daemons, separated by spaces. It is empty if all
 	// daemons work.
