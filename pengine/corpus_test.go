@@ -139,8 +139,8 @@ func (c *corpusCase) run(t *testing.T) []string {
 
 var functionName = regexp.MustCompile(`^\w+:`)
 
-// scoreLines normalizes and sorts the lines about node scores and node capacities. Its argument is
-// only the scores section of the simulator's output, whereas view.Scores takes the whole output.
+// scoreLines normalizes and sorts the lines about node scores and node capacities. Pass it only the
+// scores section of the simulator's output. To process the whole output, use view.Scores.
 func scoreLines(s string) []string {
 	out := view.Squeeze(s)
 	for i := range out {

@@ -147,8 +147,8 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	}
 }
 
-// The walk's model of active resources is compared with the CIB. The comparison must fail if a
-// resource is active only in the model or only in the CIB.
+// A walk tracks which resources are active, and compareWithCIB checks that record against the CIB. The
+// check must fail if only one of the two shows a resource as active.
 func TestMismatchBetweenModelAndCIBIsDetected(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +

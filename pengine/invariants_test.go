@@ -31,10 +31,10 @@ var invariants = []invariant{
 }
 
 // lacksNodeState reports whether a node is a remote or guest node that has no node_state yet.
-// Such nodes have no #uname attribute, so colocations cannot tell them apart, and
-// colocated resources can end up on different nodes. Pacemaker behaves the same way. This
-// does not happen in a real cluster, because the controller writes the node_state before
-// it connects to a node.
+//
+// Such nodes have no #uname attribute, so colocations cannot tell them apart. As in Pacemaker,
+// colocated resources can then end up on different nodes. A real cluster is not affected, because the
+// controller writes the node_state before it connects to a node.
 func (w *walk) lacksNodeState(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""
@@ -137,9 +137,8 @@ func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkLimit checks that a clone does not exceed clone-max or promoted-max. Instances that are
-// about to stop are ignored because, as in Pacemaker, the stops and starts of different instances
-// are not ordered.
+// checkLimit checks that a clone does not exceed clone-max or promoted-max. It ignores instances
+// that are about to stop. As in Pacemaker, one instance may start before another has stopped.
 func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || r.Top(false).Variant != status.Clone || r.Is(status.Removed) {
 		return ""

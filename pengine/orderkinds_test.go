@@ -17,12 +17,13 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An orderedPair is a cluster of three nodes with a mandatory order from resource "a" to resource
-// "b". Both prefer node1, and are promoted there if they are promotable.
+// An orderedPair is a three-node cluster with a mandatory ordering constraint: first resource "a", then
+// resource "b". Both resources prefer node1, and are promoted there if they are promotable.
 type orderedPair struct {
 	t    *testing.T
 	root *etree.Element
-	// Resource "b" may have the role dependent only while "a" has the role needed on some node.
+	// These two roles define the ordering. Resource "b" may have its role (dependent) only while
+	// resource "a" has its role (needed) on some node.
 	needed, dependent status.Role
 }
 
@@ -40,8 +41,8 @@ func pairClone(id, child string, meta ...string) string {
 	return `<clone id="` + id + `">` + nvpairsXML("meta_attributes", id+"-meta", meta...) + child + `</clone>`
 }
 
-// newOrderedPair returns a cluster in which nothing runs yet. The constraints in "more" precede
-// the order.
+// newOrderedPair returns a cluster in which nothing runs yet. The last argument holds extra
+// constraints, which are placed before the ordering constraint in the CIB.
 func newOrderedPair(t *testing.T, resources, firstAction, thenAction, more string) *orderedPair {
 	var nodes, states string
 	for i := 1; i <= 3; i++ {
@@ -88,8 +89,9 @@ func (p *orderedPair) settle() {
 	p.t.Fatal("the cluster does not become stable")
 }
 
-// isFirstAvailable reports whether all primitives of "a" have the needed role. Those of a clone must
-// have it on the same node, whereas the members of a group migrate one at a time.
+// isFirstAvailable reports whether all primitives of resource "a" have the role that the ordering
+// requires. If "a" is a clone, they must all have that role on one node. If "a" is a group, they may be
+// on different nodes, because group members migrate one at a time.
 func (p *orderedPair) isFirstAvailable(w *walk) bool {
 	completeOn := func(nodes ...string) bool {
 		return !slices.ContainsFunc(w.primitivesOf("a"), func(r *status.Resource) bool {
@@ -127,7 +129,7 @@ func (p *orderedPair) ban(id string) {
 		"id", "ban", "rsc", id, "node", "node1", "score", "-INFINITY")
 }
 
-func TestCollectiveDoesNotMigrateAheadOfItsPrerequisite(t *testing.T) {
+func TestGroupOrCloneMigrationWaitsForPrerequisite(t *testing.T) {
 	for name, b := range map[string]string{
 		"primitive": pairPrimitive("b", "allow-migrate", "true"),
 		"group":     pairGroup("b", "b", "allow-migrate", "true"),
@@ -165,9 +167,10 @@ func TestDependentStopsWhileTheOnlyInstanceMoves(t *testing.T) {
 	}
 }
 
-// The only instance runs on another node than the dependent resource, and restarts because of a
-// third resource. The position of the resources in the configuration must not matter.
-func TestDependentStopsWhileAnOrderRestartsTheOnlyInstance(t *testing.T) {
+// A clone's only started or promoted instance restarts because a third resource fails. A resource that
+// is ordered after the clone must stop in the meantime, even though it runs on another node. This must
+// hold however the three resources are arranged in the configuration.
+func TestDependentStopsWhileOnlyCloneInstanceRestarts(t *testing.T) {
 	for action, meta := range map[string][]string{"promote": {"promotable", "true"}, "start": {"clone-max", "1"}} {
 		for _, sequence := range []string{"abc", "acb", "bac", "bca", "cab", "cba"} {
 			for _, then := range []string{"start", action} {
@@ -196,7 +199,7 @@ func TestUnorderedGroupRestartsOnlyTheFailedMember(t *testing.T) {
 	}
 }
 
-func TestPromotedInstanceIsDemotedBeforeAMemberOfAPromotedGroup(t *testing.T) {
+func TestDependentIsDemotedBeforeMemberOfPromotedGroup(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"), "promotable", "true")+
 		pairClone("b", pairPrimitive("b1"), "promotable", "true"), "promote", "promote", "")
 	p.settle()
@@ -206,14 +209,14 @@ func TestPromotedInstanceIsDemotedBeforeAMemberOfAPromotedGroup(t *testing.T) {
 	p.settle()
 }
 
-func TestOptionalOrderDoesNotHideAMandatoryOne(t *testing.T) {
+func TestOptionalOrderingDoesNotHideMandatoryOrdering(t *testing.T) {
 	p := newOrderedPair(t, pairPrimitive("a")+pairPrimitive("b"), "start", "start",
 		`<rsc_order id="optional" first="a" then="b" kind="Optional"/>`)
 	p.disableFirst()
 	p.settle()
 }
 
-func TestGroupLeavesNoActionsBehindWithoutTheMinimumOfInstances(t *testing.T) {
+func TestGroupBlockedByCloneMinLeavesNoStuckActions(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairPrimitive("a1"), "clone-min", "2")+pairGroup("b", "b"), "start", "start", "")
 	p.settle()
 	p.disableFirst()

@@ -20,8 +20,9 @@ func (p *orderedPair) replaceOrder(xml string) {
 	list.AddChild(parse(p.t, xml))
 }
 
-// minimumOrders returns the orders that need only one of several prerequisites. The second member of
-// the set, "off", never runs.
+// minimumOrders returns ordering constraints with require-all=false, which need only one of several
+// prerequisites. One constraint uses a set of two resources: "a" and a resource named "off" that never
+// runs.
 func minimumOrders(a, b resourceKind) map[string]string {
 	orders := map[string]string{"set": fmt.Sprintf(`<rsc_order id="order">
 <resource_set id="any" sequential="false" require-all="false" action="%s"><resource_ref id="a"/><resource_ref id="off"/></resource_set>
@@ -33,7 +34,7 @@ func minimumOrders(a, b resourceKind) map[string]string {
 	return orders
 }
 
-func TestOrderAfterOneOfSeveralPrerequisitesHolds(t *testing.T) {
+func TestOrderingIsEnforcedWhenAnyPrerequisiteSuffices(t *testing.T) {
 	off := pairClone("off", pairPrimitive("off1"), "promotable", "true", "target-role", "Stopped")
 	for _, a := range resourceKinds("a") {
 		for _, b := range resourceKinds("b") {
@@ -64,8 +65,9 @@ func TestDependentKeepsRunningWhileEnoughInstancesRemain(t *testing.T) {
 	}
 }
 
-// Clone "a" has instances that an interleaved order blocks for good. Their starts are planned in
-// every transition, and must not restart what is ordered after "a".
+// Some instances of clone "a" can never start, because an interleaved ordering blocks them. The
+// scheduler still wants to start them in every transition. That must not restart the resources that are
+// ordered after "a".
 func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	for action, meta := range map[string][]string{"start": {"clone-max", "1"}, "promote": {"promotable", "true"}} {
 		for name, instance := range map[string]string{"primitive": pairPrimitive("a1"), "group": pairGroup("ag", "a")} {
@@ -92,7 +94,7 @@ func TestUnmanagedMemberWithNewParametersDoesNotRestartDependents(t *testing.T) 
 	p.settle()
 }
 
-func TestAsymmetricalOrderBlocksAnInterleavedClone(t *testing.T) {
+func TestAsymmetricalOrderingBlocksInterleavedClone(t *testing.T) {
 	for name, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
 		for _, action := range []string{"start", "promote"} {
 			t.Run(name+"/"+action, func(t *testing.T) {
@@ -108,7 +110,7 @@ func TestAsymmetricalOrderBlocksAnInterleavedClone(t *testing.T) {
 	}
 }
 
-func TestMembersOfAPromotedGroupKeepTheirOrder(t *testing.T) {
+func TestMembersOfPromotedGroupKeepTheirOrder(t *testing.T) {
 	const group = "clone c meta.promotable=true\n  group g\n    primitive p op.monitor=9s,role=Promoted,on-fail=demote\n" +
 		"    primitive q op.monitor=9s,role=Promoted\nlocation l c n2 -INFINITY\nran n1 p promote\nran n1 q promote\n"
 	for name, c := range map[string]struct{ cluster, want string }{

@@ -45,7 +45,8 @@ func (p *orderedPair) failOnFirstNode(id string) {
 	}
 }
 
-// migrateHalfway moves "b", and interrupts the transition before the first migrate_from.
+// migrateHalfway begins a live migration of resource "b", and interrupts the transition between
+// migrate_to and migrate_from.
 func (p *orderedPair) migrateHalfway() {
 	p.ban("b")
 	w := newWalk(p.root, unpack(p.t, p.root), schedule(p.t, p.root))
@@ -58,7 +59,8 @@ func (p *orderedPair) migrateHalfway() {
 	if err := w.run(); err != nil || !w.took("migrate_to") {
 		p.t.Fatalf("no migration has begun: %v", err)
 	}
-	// The clock of a walk stands still, but later results must be newer than the migrate_to.
+	// The simulated clock does not advance. Backdate the history by one second, so that later results
+	// are newer than the migrate_to.
 	for op := range document.All(p.root, "lrm_rsc_op") {
 		document.Set(op, "last-rc-change", fmt.Sprint(testTime.Unix()-1))
 	}
@@ -69,10 +71,12 @@ func (w *walk) took(pattern string) bool {
 	return slices.ContainsFunc(w.trace, regexp.MustCompile(pattern).MatchString)
 }
 
-// beforeFirst makes "a" depend on a third resource, whose restart then restarts "a".
+// beforeFirst holds constraints that order resource "a" after a third resource, "c". Restarting "c"
+// then restarts "a".
 const beforeFirst = `<rsc_order id="c-first" first="c" then="a"/><rsc_location id="prefer-c" rsc="c" node="node1" score="50"/>`
 
-// orderTriggers returns the events that put the order between two kinds of resources to the test.
+// orderTriggers returns, by name, the events that exercise an ordering between resources of the given
+// kinds. Examples are a failure and a move of the first resource.
 func orderTriggers(a, b resourceKind) map[string]func(*orderedPair) {
 	fail := func(p *orderedPair) { p.failOnFirstNode(a.last) }
 	triggers := map[string]func(*orderedPair){

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// plannedOperations returns the operations in the graph for a cluster in terse notation, such as
-// "promote p n1". Node n2 has the better promotion scores, and n1 gets the given settings.
+// plannedOperations schedules a two-node cluster and returns the planned operations in the form
+// "promote p n1". The cluster is described in terse notation. The argument n1 holds extra settings for
+// node n1. Node n2 has the higher promotion scores.
 func plannedOperations(t *testing.T, n1, cluster string) []string {
 	t.Helper()
 	root, err := terse.CIB("option dc-version=quorate enable-startup-probes=false\n" +
@@ -65,7 +66,7 @@ func TestInstanceThatCannotBeDemotedCountsAsPromoted(t *testing.T) {
 	}
 }
 
-func TestMaintenanceLeavesTheDependentsOfAPromotedGroupAlone(t *testing.T) {
+func TestMaintenanceDoesNotDisturbDependentsOfPromotedGroup(t *testing.T) {
 	ops := plannedOperations(t, inMaintenance, promotableGroup+promotedGroup+
 		"primitive x\nran n2 x start\norder o c x first-action=promote then-action=start\n")
 	if len(ops) > 0 {
@@ -73,7 +74,7 @@ func TestMaintenanceLeavesTheDependentsOfAPromotedGroupAlone(t *testing.T) {
 	}
 }
 
-func TestUnmanagedInstanceTakesOnlyOneOfThePromotedRoles(t *testing.T) {
+func TestUnmanagedInstanceCountsOnceTowardPromotedMax(t *testing.T) {
 	two := strings.Replace(promotableGroup, "meta.", "meta.promoted-max=2 meta.", 1)
 	if ops := plannedOperations(t, inMaintenance, two+promotedGroup); !slices.Equal(ops, []string{"promote p n2", "promote q n2"}) {
 		t.Errorf("got %q, want a promotion on n2", ops)

@@ -114,9 +114,9 @@ func (d *simulatedDC) begin(res *sched.Result) {
 	d.fireActions(m.Start(0))
 }
 
-// copyRunningState carries state over from the previous transition's model to the new model. It
-// copies the state of each resource that has a running action, because the CIB does not show that
-// state.
+// copyRunningState copies the state of each resource that has a running action from the previous
+// transition's model to w. The new model cannot get that state from the CIB, which does not show it
+// yet.
 func (d *simulatedDC) copyRunningState(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.inFlight {
@@ -331,8 +331,9 @@ func (d *simulatedDC) activeResources() string {
 	return strings.Join(list, ", ")
 }
 
-// If no events occur, the same resources must be active in the end no matter how often the DC
-// replans. Clusters that may never become stable are excluded, as in TestClusterBecomesStable.
+// Replanning must not change the end result. In the absence of other events, the same resources must
+// end up active whether or not the DC replans. As in TestClusterBecomesStable, clusters that may never
+// become stable are skipped.
 func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
 	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {

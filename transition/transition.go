@@ -35,8 +35,8 @@ type Options struct {
 // The engine does not start it again, and the caller confirms its result as usual.
 type Running struct {
 	ActionID int
-	// The field named For holds the time that the action has already been running. The engine
-	// deducts that time from the action's timeout.
+	// The For field says how long the action has already been running. The engine deducts that time
+	// from the action's timeout.
 	For time.Duration
 }
 

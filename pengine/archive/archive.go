@@ -35,8 +35,8 @@ const (
 )
 
 const (
-	// Most is the file limit for a series that is configured as unlimited (with a negative number).
-	// Pacemaker lets such a series grow until the disk is full.
+	// The Most constant is the file limit for a series that is configured as unlimited (with a negative
+	// number). Pacemaker lets such a series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -57,9 +57,9 @@ type Item struct {
 	// Idle is true if the scheduler produced no actions for this input. If the archive cannot keep
 	// up, it drops idle inputs first.
 	Idle bool
-	// Private restricts read access to root and the daemons, as for the CIB itself. The restriction
-	// covers this input and all previously archived inputs. If Private is false, the operators'
-	// group can also read this input.
+	// If Private is true, only root and the daemons may read this input and all inputs archived before
+	// it. The CIB itself has the same restriction. If Private is false, the operators' group can also
+	// read this input.
 	Private bool
 }
 

@@ -146,9 +146,9 @@ var seriesLimitOptions = map[archive.Series]string{
 	archive.Input: "pe-input-series-max", archive.Warn: "pe-warn-series-max", archive.Error: "pe-error-series-max",
 }
 
-// archiveInput archives a scheduler input, together with the time at which it was evaluated.
-// An input is skipped if it produced no actions, warnings or errors. Most CIB writes produce
-// such inputs, which are useless for troubleshooting.
+// archiveInput archives a scheduler input together with the time at which it was evaluated, and returns
+// the file's path. It skips an input that produced no actions, warnings or errors. Most CIB writes
+// produce such inputs, and they are useless for troubleshooting.
 func (e *Engine) archiveInput(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {
 	if e.archive == nil || req.Trial {
 		return ""

@@ -52,8 +52,8 @@ func (x *search) addQuorumCause(r *status.Resource) {
 	})
 }
 
-// explainClearedFlag finds out which other actions made an action required or unrunnable. The flag
-// argument names the flag that the scheduler cleared: "optional" or "runnable".
+// explainClearedFlag finds the actions that caused action a to become required or unrunnable. Pass the
+// flag "optional" to learn why the action is required, or "runnable" to learn why it cannot run.
 func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -91,9 +91,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction follows a chain of actions within one resource. An action can be required or
-// unrunnable because of a second action of the same resource or of an ancestor. explainViaOwnAction
-// looks up that second action and explains it in turn.
+// explainViaOwnAction continues the search for a cause within one resource. It is called if an action
+// is required or unrunnable because of another action of the same resource (or of an ancestor). It
+// finds out why that other action is required or unrunnable.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
@@ -126,8 +126,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// explainDependencyActions finds out why a dependency of the queried resource has actions
-// scheduled.
+// explainDependencyActions finds out why actions are scheduled for a resource that the queried resource
+// depends on.
 func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.shouldSkip("touched "+t.Resource.ID, depth) {
 		return

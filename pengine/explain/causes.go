@@ -147,8 +147,8 @@ func (x *search) findGlobalCauses(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// otherResourceID returns the value of Cause.With for a resource. The value is "" for the queried
-// resource, and the resource's ID for any other.
+// otherResourceID returns the ID of r for use in Cause.With. It returns "" if r is the queried resource
+// itself.
 func (x *search) otherResourceID(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {

@@ -30,8 +30,8 @@ const (
 	RegainQuorum     EditKind = "regain-quorum"      //
 	Prefer           EditKind = "prefer"             // Resource, Node: add a location score of INFINITY
 	Ban              EditKind = "ban"                // Resource, Node: add a location score of -INFINITY
-	// Allow adds a location constraint with a score of 0. It uses the fields Resource, Node and
-	// Value. The Value field holds the constraint's resource-discovery setting.
+	// An Allow edit adds a location constraint with a score of 0 for Resource on Node. The edit's Value
+	// field holds the constraint's resource-discovery setting.
 	Allow EditKind = "allow"
 )
 
@@ -97,8 +97,8 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// setPair sets an nvpair in an attribute block of an element, and reports whether anything changed.
-// The tag argument selects the type of block, such as "meta_attributes". The nvpair goes into the
+// setPair sets an nvpair under the parent element, and reports whether anything changed. The tag
+// argument selects the type of attribute block, such as "meta_attributes". The nvpair goes into the
 // first such block that has no rule. An empty value deletes the nvpair.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {

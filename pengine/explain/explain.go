@@ -30,8 +30,8 @@ const (
 // A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// Promoted changes the question for an unpromoted instance from "why does it run on
-	// this node?" to "why is it not promoted?".
+	// The Promoted field applies to an unpromoted instance. If it is true, the question is "why is the
+	// instance not promoted?" instead of "why does the instance run on this node?".
 	Promoted bool
 }
 
@@ -151,8 +151,8 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 	return a, nil
 }
 
-// defaultNode returns the node to use if a question names none. That is the instance's current node
-// or, if the instance is not running yet, its node after the transition.
+// defaultNode picks a node for a question that does not name one. It returns the instance's current
+// node. If the instance is not running yet, it returns the node on which the instance will run.
 func defaultNode(f Fate) string {
 	if f.Now != "" && f.Verb != "Start" {
 		return f.Now
@@ -206,8 +206,8 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the instance outcomes to include in the answer. The list starts with f, and
-// continues with the other instances that are on the node before or after the transition.
+// outcomesAt returns the outcomes to include in the answer. The first is f. The rest belong to the
+// other instances that run on the given node before or after the transition.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {

@@ -220,9 +220,9 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint, so that a losing node
-// outranks the winning node. The two arguments of type PlaceTrace describe those nodes, in that
-// order.
+// suggestHigherScore suggests raising the score of a location constraint so that the resource prefers
+// another node. The argument p describes that other node, and best describes the node that the
+// scheduler chose.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
@@ -438,8 +438,8 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	return f
 }
 
-// explainHistoryScore completes the finding for a node score that comes from the resource's
-// operation history. It fills in the finding's text and suggested edits.
+// explainHistoryScore fills in the text and the suggested edits of a finding. It handles the node
+// scores that result from the resource's operation history.
 func (x *search) explainHistoryScore(f finding, r *status.Resource, node string) finding {
 	f.Text = f.ID
 	switch {

@@ -49,9 +49,9 @@ func (x *search) suggestChanges() []Change {
 	return out
 }
 
-// candidateEdits collects the edits that were suggested for all causes, without duplicates. It
-// sorts them by [Edit.invasiveness], least invasive first. Among equally invasive edits, the first
-// edit of each cause comes before the second edit of any cause.
+// candidateEdits returns the edits that were suggested for all causes, without duplicates. The least
+// invasive edits come first (see [Edit.invasiveness]). Ties are broken by taking the first edit of
+// every cause, then the second edit of every cause, and so on.
 func (x *search) candidateEdits() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {

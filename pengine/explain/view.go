@@ -134,8 +134,8 @@ func (v *view) primitives(r *status.Resource) []*sched.ResourceTrace {
 	return out
 }
 
-// findSubjects returns the resources that a name in a question refers to. For a group, clone or
-// bundle, these are its members in order.
+// findSubjects looks up the resource name that a question uses, and returns the matching resources. For
+// a group, clone or bundle, it returns the members in order.
 func (v *view) findSubjects(name string) []subject {
 	var found []*status.Resource
 	if t := v.byID[name]; t != nil {
@@ -215,9 +215,8 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// replaceWithContainers adapts a list of subjects for a question about a host node. It replaces
-// each resource inside a bundle with the bundle's containers, because only the containers run on
-// host nodes.
+// replaceWithContainers replaces each bundled resource in the list with the bundle's containers. It is
+// used when a question names a host node, because only the containers run on hosts.
 func (v *view) replaceWithContainers(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Inherit adds a running action that this transition did not fire, and returns a new ID for the
-// action. The next plan schedules nothing for the action's resource or for related resources. That
-// restriction ends when the caller passes the ID to [Ledger.Ended].
+// Inherit adds an action to the ledger that is running although this transition did not fire it. It
+// returns a new ID for the action. Until the caller passes that ID to [Ledger.Ended], new plans
+// schedule nothing for the action's resource or for related resources.
 func (l *Ledger) Inherit(a *graph.Action) int {
 	a.ID = 1
 	for id := range l.acts {

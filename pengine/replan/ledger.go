@@ -31,8 +31,8 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*trackedAction
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// unfinishedBySet counts the actions of earlier transitions that have not finished yet. It has
-	// one counter for each set of related resources that has such actions.
+	// unfinishedBySet counts the unfinished actions that are left over from earlier transitions. There
+	// is one counter for each set of related resources.
 	unfinishedBySet []int
 }
 
@@ -44,8 +44,8 @@ type trackedAction struct {
 	// previousEntry is the operation history entry that this action overwrites, or nil if there is
 	// none.
 	previousEntry *etree.Element
-	// outcomeUnknown is true if the last call to [Ledger.Show] came before the action's result. The
-	// scheduler's input then lacks that result.
+	// outcomeUnknown is true if the scheduler's input lacks this action's result, because the result
+	// had not arrived when [Ledger.Show] was last called.
 	outcomeUnknown bool
 	set            int // 1-based index into Ledger.unfinishedBySet; 0 for an action of the current plan
 }
@@ -217,8 +217,8 @@ func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	sequence := lastSequence(h)
 	e.Attr = e.Attr[:0]
 	if sequence > 0 {
-		// Number the pending entry. Otherwise, an earlier failed start would be mistaken for the
-		// result of this start.
+		// Give the pending entry a sequence number. Without one, an earlier failed start would be
+		// mistaken for the result of this start.
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 	}
 	for _, at := range [][2]string{

@@ -13,9 +13,9 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// remainingSynapses returns the synapses that the transition would still execute after an abort.
-// These are the running actions, plus some pseudo events and notifications. A pseudo event or
-// notification qualifies if it has infinite priority and follows a running or completed action.
+// remainingSynapses returns the synapses that the transition would still execute after an abort. These
+// include all running actions. They also include each pseudo event or notification that has infinite
+// priority and follows a running or completed action.
 func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}

@@ -23,12 +23,12 @@ type Plan struct {
 	Running []Moved
 	// The Ledger field tracks the actions of this plan's graph while they execute.
 	Ledger *Ledger
-	// The Again field is true if the DC must rerun the scheduler at once. That happens if an
-	// action's result arrives after [Ledger.Show] and contradicts the new graph. The plan's graph
-	// then omits the affected actions.
+	// The Again field is true if the DC must rerun the scheduler at once. That happens if an action's
+	// result contradicts the new graph, which is possible if the result arrived after [Ledger.Show].
+	// The affected actions are then omitted from this plan.
 	Again bool
-	// Held lists the sets of related resources that have to wait for running actions. Each set is
-	// represented by the name of one member.
+	// The Held field lists the sets of related resources that get no new actions until their running
+	// actions finish. Each set is represented by the name of one member.
 	Held []string
 }
 
@@ -81,8 +81,8 @@ type planner struct {
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
 	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
 	again          bool
-	// migrationNodes holds the source and target nodes of each migration that is running but is not
-	// taken over by the new graph.
+	// migrationNodes holds the source and target nodes of the running migrations that the new graph
+	// does not take over.
 	migrationNodes map[string]bool
 }
 
@@ -130,9 +130,8 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// The new graph cannot take over a running action if it orders an unfinished action before
-		// the running one. Fencing is exempt, because fencing a node earlier than planned does no
-		// harm.
+		// The new graph cannot take over a running action whose prerequisites in that graph have not
+		// finished. Fencing is an exception, because fencing a node earlier than planned does no harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -158,8 +157,8 @@ func (n *planner) block(a *trackedAction) {
 	}
 }
 
-// isBlocked reports whether an action affects a blocked node or a blocked set of related resources.
-// Blocked nodes and sets get no new actions.
+// isBlocked reports whether an action affects a node or a set of related resources that must not get
+// new actions yet.
 func (n *planner) isBlocked(a *graph.Action) bool {
 	return a.Primitive == nil && n.blockedNodes[a.OnNode] ||
 		slices.ContainsFunc(n.rel.affectedSets(a), func(s string) bool { return n.blocked[s] })
@@ -175,8 +174,8 @@ func (n *planner) isAlreadyRunning(a *graph.Action) bool {
 	return n.counterparts[a.ID] != nil && n.isAdopted(n.counterparts[a.ID])
 }
 
-// isCarriedOver reports whether the plan keeps an action of the previous transition even though the
-// new graph does not take the action over.
+// isCarriedOver reports whether an unfinished action of the previous transition has to be copied into
+// the plan. That can be necessary only if the new graph does not take the action over.
 func (n *planner) isCarriedOver(a *trackedAction) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.remaining[a.syn] || a.state >= Done || n.isAdopted(a):
@@ -203,10 +202,9 @@ func params(a *graph.Action) map[string]string {
 
 func isFencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// areInputsSatisfied reports whether a synapse of the new graph has nothing left to wait for. Each
-// input must be either an action that has completed since the graph was computed, or a pseudo event
-// with nothing left to wait for. To detect cycles, the map "seen" holds the pseudo events on the
-// current search path.
+// areInputsSatisfied reports whether a synapse of the new graph has nothing left to wait for. An input
+// is satisfied if its action has already completed. A pseudo event is satisfied if all of its own
+// inputs are. The "seen" map detects cycles among pseudo events.
 func (n *planner) areInputsSatisfied(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
 		if a := n.counterparts[in.ActionID]; a != nil && a.state == Done {
@@ -234,13 +232,13 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
-		// The node rejoined while it was being fenced, and the fence device may still take it down.
-		// Probe the node right away, so that the DC learns which resources run there. If the node
-		// went down before it was probed, the DC would have to fence it a second time.
+		// The node has rejoined while its fencing is still in progress, so it may go down at any
+		// moment. Probe it right away to learn which resources run there. If it went down unprobed, the
+		// DC would have to fence it a second time.
 		return n.isBlocked(a)
 	case isProbe(a) && a.RouterNode != "" && a.RouterNode != a.OnNode:
-		// A remote node that loses its connection before it is probed may have to be fenced. Its probes
-		// therefore wait only for the actions that affect the node itself.
+		// Probe a remote node as early as possible: if it loses its connection while unprobed, it may
+		// have to be fenced. The probe therefore waits only for actions that affect the node itself.
 		return n.blockedNodes[a.OnNode] || n.blocked[n.rel.setOf(a.OnNode)] ||
 			n.isBlocked(a) && (n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver))
 	case a.Operation == "do_shutdown":

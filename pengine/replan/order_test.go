@@ -120,7 +120,7 @@ ran n2 app monitor rc=7`))
 // A promoted instance runs on a remote node in maintenance mode. A refresh has just erased the
 // instance's history, so the scheduler does not know about the instance. A promotion on another
 // node must therefore wait for the probe on the remote node.
-func TestPromotionWaitsForProbeBehindMovingConnection(t *testing.T) {
+func TestPromotionWaitsForRemoteProbeWhileConnectionMoves(t *testing.T) {
 	for _, tc := range []struct{ name, holder string }{
 		{"control with a connection that stays", "attr.standby=false"},
 		{"connection moves", "attr.standby=true"},
@@ -149,8 +149,9 @@ ran n2 db start`)
 	}
 }
 
-// A resource fails and is recovered by a stop. The ledger then adds a pending start, which
-// overwrites the stop's history entry. The failure must still count as recovered.
+// A resource has failed, and a stop has recovered it. The ledger then shows the following start as
+// pending, which overwrites the stop in the history. Even without that stop entry, the scheduler must
+// treat the failure as recovered.
 func TestRunningStartDoesNotReviveRecoveredFailure(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false

@@ -17,10 +17,10 @@ import (
 // node or container is in the same set as the resource that creates it.
 type relations struct {
 	parent map[string]string
-	// bundles holds the IDs of all bundles. The name of a bundle's implicit resource begins with
-	// the bundle's ID, so these IDs are used to recognize such resources.
+	// The bundles field holds the IDs of all bundles. They are used to recognize the resources that a
+	// bundle creates implicitly, whose names begin with the bundle's ID.
 	bundles []string
-	// configured holds the IDs of the resources in the configuration, none of which is implicit.
+	// The configured field holds the IDs of the explicitly configured resources.
 	configured map[string]bool
 	// expansions maps each template and tag to the resources that it expands to in a
 	// constraint.
@@ -74,8 +74,8 @@ func findRelations(cib *etree.Element) *relations {
 	return r
 }
 
-// addBundle records a bundle. Bundles such as "web" and "web-ip" share a set, because the names of
-// their implicit resources cannot always be told apart.
+// addBundle records a bundle. If one bundle's ID is a prefix of another's, as with "web" and "web-ip",
+// the two are treated as related. The names of their implicit resources cannot always be told apart.
 func (r *relations) addBundle(id string) {
 	for _, other := range r.bundles {
 		if strings.HasPrefix(id, other+"-") || strings.HasPrefix(other, id+"-") {
@@ -181,7 +181,8 @@ func (r *relations) setOf(name string) string {
 	if _, has := r.parent[name]; has || r.configured[name] {
 		return r.root(name)
 	}
-	// A replica's node is named after the bundle's primitive if another resource has its usual name.
+	// If the usual name of a bundle replica's node is already taken by another resource, the node is
+	// named after the bundle's primitive instead.
 	if primitive, ok := strings.CutPrefix(name, "pcmk-internal-"); ok {
 		return r.root(primitive)
 	}

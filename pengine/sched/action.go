@@ -30,7 +30,7 @@ const (
 	detectLoop
 	deduplicated
 	onDC
-	beforeReconnect // a probe that uses the present connection to its remote or guest node
+	beforeReconnect // a probe that runs before its remote or guest node is reconnected
 )
 
 // Task names of actions.
@@ -103,8 +103,8 @@ func (a *action) setReason(why string, force bool) {
 	}
 }
 
-// describeAsCause returns a phrase such as "unrunnable db start". The phrase names this action as
-// the reason why another action lost the flag f.
+// describeAsCause describes this action as the reason why another action's flag f was cleared. An
+// example of the result is "unrunnable db start".
 func (a *action) describeAsCause(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -386,11 +386,12 @@ func (s *scheduler) updateRunnable(a *action) {
 	}
 }
 
-// order adds an ordering so that the action "first" runs before the action "then". It
-// returns false if no ordering was added, for example because the ordering already exists.
+// order makes the action "first" run before the action "then". It reports whether it added an ordering.
+// It adds none if, for example, the ordering already exists.
 //
-// In Pacemaker, an ordering hides all later ones that share a flag with it, so an optional order
-// can hide a mandatory one. That is kept only for a CIB that comes from Pacemaker.
+// Pacemaker drops a new ordering if an existing one between the same actions shares a flag with it. An
+// optional ordering can thus hide a mandatory one. This function allows that only for a CIB that comes
+// from Pacemaker.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false

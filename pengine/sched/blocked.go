@@ -9,23 +9,27 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A blocked resource cannot be stopped, so whatever has to stop after it must keep running. Pacemaker ensures
-// that only if an ordering links two primitives. This file extends the rule to groups, clones and bundles, for
-// a CIB that comes from a Quorate cluster.
+// This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be
+// stopped, so the resources that must stop after it cannot be stopped either. Pacemaker enforces that
+// only for orderings between two primitives. In a Quorate cluster, the rule also covers groups, clones
+// and bundles.
 
-// A heldRole is a primitive whose stop or demotion, depending on the task, must not run.
+// A heldRole names a primitive and a task (stop or demote) that must not run for it. The primitive thus
+// keeps its current role.
 type heldRole struct {
 	rsc  *rsc
 	task string
 }
 
-// roleHolds lists the roles that have to be kept, each with the blocked resource that needs it.
+// roleHolds lists the stops and demotions that must not run. It maps each of them to the blocked
+// resource that is the reason.
 type roleHolds struct {
 	list    []heldRole
 	blocked map[heldRole]*rsc
 }
 
-// add holds a role of a primitive, if the primitive has that role on a node that is not about to be fenced.
+// add records that a primitive must not be stopped or demoted, as given by task. It does nothing if the
+// primitive does not have the role that the task would end, or will lose it through fencing anyway.
 func (h *roleHolds) add(r *rsc, task string, blocked *rsc) {
 	held := heldRole{r, task}
 	if h.blocked[held] != nil || !r.hasLastingRole(task) {
@@ -35,7 +39,8 @@ func (h *roleHolds) add(r *rsc, task string, blocked *rsc) {
 	h.add(r, taskStop, blocked)
 }
 
-// hasLastingRole reports whether a primitive has a role that only the task would end.
+// hasLastingRole reports whether a primitive is active on a node that is not about to be fenced. If the
+// task is a demotion, the primitive must also be promoted, or have failed to demote.
 func (r *rsc) hasLastingRole(task string) bool {
 	if task == taskDemote && r.Role != status.RolePromoted && !r.Is(status.DemoteFailed) {
 		return false
@@ -43,7 +48,8 @@ func (r *rsc) hasLastingRole(task string) bool {
 	return slices.ContainsFunc(r.ActiveOn, func(n *node) bool { return !n.Unclean && !n.RemoteReset })
 }
 
-// keepPrerequisitesOfBlocked makes the stops and demotions unrunnable that would break an order with a blocked
+// keepPrerequisitesOfBlocked keeps the prerequisites of blocked resources in their current roles. It
+// marks a stop or demotion as unrunnable if running it would violate an ordering with a blocked
 // resource.
 func (s *scheduler) keepPrerequisitesOfBlocked() {
 	if !s.c.IsRunByQuorate() {
@@ -62,7 +68,8 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 		return
 	}
 	orders := s.ordersBetweenEndings()
-	// A blocked stop can block a start, which can in turn require other stops.
+	// Repeat until nothing changes. Blocking a stop can block a start, and that can make further stops
+	// necessary.
 	for changed := true; changed; {
 		changed = false
 		for i := 0; i < len(h.list); i++ { // the list grows
@@ -75,8 +82,8 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	}
 }
 
-// ordersBetweenEndings returns the mandatory orders between the stops or demotions of different resources, by
-// their first resource and task.
+// ordersBetweenEndings returns the mandatory orderings in which both sides are stops or demotions of
+// different resources. The map key is the side that runs first.
 func (s *scheduler) ordersBetweenEndings() map[heldRole][]heldRole {
 	ends := func(task string) bool { return task == taskStop || task == taskDemote }
 	orders := map[heldRole][]heldRole{}
@@ -94,7 +101,8 @@ func (s *scheduler) ordersBetweenEndings() map[heldRole][]heldRole {
 	return orders
 }
 
-// addPrerequisites holds the roles that may end only after a held role.
+// addPrerequisites takes a stop or demotion that must not run, and adds the stops and demotions that
+// are ordered after it.
 func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRole) {
 	r, blocked := held.rsc, h.blocked[held]
 	if g := r.parent; g.isVariant(status.Group) && g.Ordered {
@@ -113,9 +121,10 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 	}
 }
 
-// instancesNeededBy returns the instances of a prerequisite that have to keep their role for a dependent
-// primitive. These are the instances on the dependent's host. If none of them has the role, any instance will do,
-// so all are needed only if the task would end the role everywhere.
+// instancesNeededBy returns the instances of the prerequisite r that must keep their role for the sake
+// of a dependent primitive. These are normally the instances on the dependent's host. If that host has
+// none with the role, an instance on any other node is enough. In that case, the result is all
+// instances if the task would leave none in the role, and empty otherwise.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -147,7 +156,8 @@ func (r *rsc) sharesHostWith(other *rsc) bool {
 	})
 }
 
-// enforce blocks the actions that would end a held role, and reports whether there were any.
+// enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there
+// were any.
 func (held heldRole) enforce(blocked *rsc) (changed bool) {
 	r := held.rsc
 	cause := blocked.latestAction("", taskStop, nil)
@@ -167,7 +177,8 @@ func (held heldRole) enforce(blocked *rsc) (changed bool) {
 	return changed
 }
 
-// blockNewPromotions keeps the other instances of a clone from replacing one that cannot be demoted.
+// blockNewPromotions blocks the promotions of a clone's unpromoted instances. It is called if the
+// promoted instance cannot be demoted.
 func (r *rsc) blockNewPromotions(demotion *action) {
 	for _, p := range r.primitives() {
 		for _, a := range p.findTask(taskPromote, nil, false) {

@@ -27,7 +27,8 @@ func runnableSteps(g *graph.Graph) []string {
 	return stackSteps(&part)
 }
 
-// kindsOf returns a resource X of each variant. Each contains the primitive Xp, which has the given attributes.
+// kindsOf returns test configurations for a resource of each variant, such as a group, clone or bundle.
+// Each resource contains a primitive with the given attributes, whose ID is id followed by "p".
 func kindsOf(id, attrs string) map[string]string {
 	p := "primitive Xp " + attrs + "\n"
 	kinds := map[string]string{
@@ -62,7 +63,7 @@ func banFrom(root *etree.Element, id string, nodes ...string) {
 
 const blocksOnFailedStop = "op.stop=0,on-fail=block"
 
-func TestPrerequisiteKeepsRunningUnderABlockedResource(t *testing.T) {
+func TestPrerequisiteOfBlockedResourceKeepsRunning(t *testing.T) {
 	for aKind, a := range kindsOf("a", "") {
 		for bKind, b := range kindsOf("b", blocksOnFailedStop) {
 			if bKind == "bundle" {
@@ -83,7 +84,7 @@ func TestPrerequisiteKeepsRunningUnderABlockedResource(t *testing.T) {
 	}
 }
 
-func TestPromotedPrerequisiteOfABlockedResourceIsNotReplaced(t *testing.T) {
+func TestPrerequisiteOfBlockedResourceStaysPromoted(t *testing.T) {
 	for kind, b := range kindsOf("b", blocksOnFailedStop) {
 		if kind == "bundle" {
 			continue
@@ -100,7 +101,7 @@ func TestPromotedPrerequisiteOfABlockedResourceIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestBlockedInstanceDoesNotHoldPrerequisitesOnOtherNodes(t *testing.T) {
+func TestBlockedInstanceLetsPrerequisitesStopOnOtherNodes(t *testing.T) {
 	root := settledStack(t, kindsOf("a", "op.monitor=10s")["interleaved"]+kindsOf("b", blocksOnFailedStop)["interleaved"]+"order o a b")
 	document.Set(document.ByID(root, "nvpair", "n1-attrs-standby"), "value", "on")
 	steps := runnableSteps(afterResults(t, root, "bp_stop_0@n1=1", "ap_monitor_10000@n2=1").Result.Graph)

@@ -78,8 +78,8 @@ func (r *rsc) containedResource() *rsc {
 	return nil
 }
 
-// isInBundleOn reports whether two things are true: the resource runs inside a bundle's containers,
-// and node n is the guest node of some bundle.
+// isInBundleOn reports whether the resource runs inside a bundle's containers and n is a bundle's guest
+// node. The node does not have to belong to the same bundle.
 func (r *rsc) isInBundleOn(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
@@ -262,7 +262,9 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	if primary.has(unassigned) {
 		return 0
 	}
-	// Pacemaker pairs a clone or bundle with any replica, and then ignores the colocation unless that one is promoted.
+	// A mandatory colocation with the promoted role needs the host of a promoted replica. Pacemaker
+	// instead pairs a dependent clone or bundle with any replica, and ignores the colocation if that
+	// replica is not promoted.
 	needsPromotedHost := col.score >= infinity && col.primaryRole == status.RolePromoted &&
 		col.dependentRole == status.RoleUnknown && dependent.has(unassigned) && b.s.c.IsRunByQuorate()
 	if col.dependent.Variant > status.Group && !needsPromotedHost {

@@ -24,19 +24,23 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	return flags
 }
 
-// isCompletedStart reports whether an action marks the start of the primitive in a bundle. For Pacemaker, it
-// marks only the start of the containers, and so it does for a CIB that comes from Pacemaker.
+// isCompletedStart reports whether a is the pseudo action that signals that the primitive inside the
+// bundle has started. In Pacemaker, that action signals only that the containers have started. The
+// result is therefore always false for a CIB that comes from Pacemaker.
 func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
 }
 
-// canStart reports whether a primitive is able to start, or to keep running.
+// canStart reports whether a primitive has a runnable start action. That includes the optional start of
+// a primitive that is already running.
 func (r *rsc) canStart() bool {
 	return slices.ContainsFunc(r.findTask(taskStart, nil, false), func(a *action) bool { return a.is(runnable) })
 }
 
-// restartsInReplicaFor reports whether an action completes a restart of a bundle's primitive that affects an
-// action of another resource on node n. As for a clone, that is a restart of all instances or of one on that node.
+// restartsInReplicaFor reports whether the action "then" on node n is affected by a restart of the
+// primitive inside a bundle. The receiver must be the bundle's "running" action, and "then" must belong
+// to another resource. As with a clone, a restart counts if it involves all instances or the instance
+// on node n.
 func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
 		return false
@@ -51,10 +55,12 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockInstances(first, then, flags, rel)
 }
 
-// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It makes
-// that task unrunnable for the instances inside the bundle too. Pacemaker applies the ordering only to the
-// containers, which are never promoted, and which an asymmetrical order leaves running.
-// An asymmetrical order leaves an instance alone that has the role already.
+// blockInstances passes a blocked start or promotion of a bundle on to the instances inside the bundle.
+// It applies if the bundle's action is ordered after an unrunnable action. An asymmetrical ordering
+// does not affect an instance that already has the role.
+//
+// Pacemaker applies the ordering only to the containers. That is not enough, because containers are
+// never promoted and an asymmetrical ordering leaves them running.
 func (b bundleVariant) blockInstances(first, then *action, flags actionFlags, rel relation) changedActions {
 	applies := then.task == taskPromote || then.task == taskStart && rel.is(relAsymmetric)
 	if !applies || then.rsc != b.rsc || b.bundle.child == nil {

@@ -17,7 +17,7 @@ func dbBundle(bundle, primitive string) string {
 		"\n  primitive db op.monitor=10s meta.container-attribute-target=host " + primitive + "\nlocation prefer box n1 10\n"
 }
 
-func TestDependentStopsWhileTheOnlyPrimitiveOfABundleRestarts(t *testing.T) {
+func TestDependentStopsWhileOnlyBundleInstanceRestarts(t *testing.T) {
 	for kind, b := range kindsOf("b", "") {
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, dbBundle("", "")+b+"order o box "+topOf("b", kind))
@@ -32,7 +32,7 @@ func TestDependentStopsWhileTheOnlyPrimitiveOfABundleRestarts(t *testing.T) {
 	}
 }
 
-func TestRestartInsideAReplicaAffectsOnlyTheDependentsOnItsHost(t *testing.T) {
+func TestRestartInsideReplicaAffectsOnlyLocalDependents(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2", "")+`primitive near
 primitive far
 location l1 near n1 10
@@ -45,7 +45,7 @@ order o2 box far`)
 	}
 }
 
-func TestDependentDoesNotRunWithoutThePrimitiveOfABundle(t *testing.T) {
+func TestDependentRunsOnlyIfBundledResourceRuns(t *testing.T) {
 	for kind, b := range kindsOf("b", "") {
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, dbBundle("", "meta.target-role=Started")+b+"order o box "+topOf("b", kind))
@@ -57,7 +57,7 @@ func TestDependentDoesNotRunWithoutThePrimitiveOfABundle(t *testing.T) {
 	}
 }
 
-func TestAsymmetricalOrderBlocksThePromotionOfABundle(t *testing.T) {
+func TestAsymmetricalOrderingBlocksBundlePromotion(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.promoted-max=1 meta.target-role=Stopped", "")+
 		"primitive a meta.target-role=Stopped\norder o a box then-action=promote symmetrical=false")
 	document.Set(document.ByID(root, "nvpair", "box-meta-target-role"), "value", "Started")
@@ -78,7 +78,8 @@ order o2 box app`)
 	}
 }
 
-// The promoted instance should move, but the blocked instance of "mid" keeps it in place.
+// The promoted instance should move, but it cannot be demoted because a resource that depends on it is
+// blocked. Later transitions must not keep restarting the other dependent instances.
 func TestBlockedDemotionDoesNotRestartDependentsInEveryTransition(t *testing.T) {
 	root := settledStack(t, `clone lower meta.promotable=true
   primitive drbd

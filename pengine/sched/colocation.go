@@ -100,10 +100,9 @@ func compareSides(a, b *rsc) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// addColocations adds colocations to a list. If the list is not empty, it reproduces a Pacemaker
-// quirk that affects scores: it inserts the first new colocation in place of each new one. For
-// example, adding A, B and C inserts A three times. In a Quorate cluster, B and C are inserted
-// themselves if they are mandatory.
+// addColocations adds colocations to a list. If the list is not empty, it reproduces a Pacemaker quirk
+// that affects scores: adding A, B and C inserts A three times. In a Quorate cluster, mandatory
+// colocations are exempt from this quirk and are inserted correctly.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)
@@ -129,8 +128,8 @@ func (r *rsc) thisWithColocations() []*colocation {
 	return list
 }
 
-// hasInfluence reports whether the node preferences of the colocation's dependent resource affect
-// where resource r is placed. A nil r stands for the colocation's primary resource.
+// hasInfluence reports whether the placement of r should take the dependent resource's node preferences
+// into account. If r is nil, the colocation's primary resource is used.
 func (c *colocation) hasInfluence(r *rsc) bool {
 	if r == nil {
 		r = c.primary

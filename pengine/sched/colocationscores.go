@@ -87,9 +87,9 @@ func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge b
 // colocations. It means that a negative score has canceled out a positive one.
 const canceledScore = infinity * -100
 
-// colocationScores returns the node scores that resource r passes on through a colocation. These
-// are normally r's own scores. If r is a group member and the colocation names it explicitly, the
-// group's location constraints are added.
+// colocationScores returns the node scores that resource r contributes to the other side of a
+// colocation. These are normally r's own scores. If r is a group member and the colocation names it
+// explicitly, the scores also include the group's location constraints.
 func (r *rsc) colocationScores(c *colocation) scoreTable {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed

@@ -51,9 +51,11 @@ func (s *scheduler) errorf(text string) {
 	}
 }
 
-// resource looks up a resource ID from a constraint. The ID of a group or primitive inside a clone
-// stands for the clone. Pacemaker accepts such an ID only while it appears in the operation history,
-// and otherwise ignores the constraint. That is kept for a CIB that comes from Pacemaker.
+// resource returns the resource that an ID in a constraint refers to, or nil. If the ID names a group
+// or primitive inside a clone, it returns the clone.
+//
+// Pacemaker resolves such an ID only if it appears in the operation history, and otherwise ignores the
+// constraint. This function does the same for a CIB that comes from Pacemaker.
 func (s *scheduler) resource(id string) *rsc {
 	if id == "" {
 		return nil
@@ -121,9 +123,9 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// convertToSet replaces a constraint attribute, such as "rsc", with an equivalent resource set. An
-// attribute that names a tag is always replaced. An attribute that names a resource is replaced
-// only if the boolean argument is true.
+// convertToSet replaces a constraint attribute, such as "rsc", with an equivalent resource set. It
+// returns the set, or nil if nothing was replaced. An attribute that names a tag is always replaced. An
+// attribute that names a resource is replaced only if convert is true.
 func (s *scheduler) convertToSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {

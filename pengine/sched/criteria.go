@@ -90,9 +90,9 @@ func (r *rsc) applyThreshold(n *node) {
 	}
 }
 
-// resourceOverThreshold returns the resource to ban from a node because r has reached its migration
-// threshold there. That is r itself or its top-level ancestor. The result is nil if the threshold
-// has not been reached.
+// resourceOverThreshold checks whether r has reached its migration threshold on a node. If so, it
+// returns the resource to ban from the node, which is r itself or its top-level ancestor. Otherwise, it
+// returns nil.
 func (r *rsc) resourceOverThreshold(n *node) *rsc {
 	if r.MigrationThreshold == 0 || r.Is(status.IgnoreFailure) {
 		return nil

@@ -10,12 +10,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A node that a device has cut off from its disks can rejoin with its services still running. Its unfencing
-// has to wait until those services have stopped, which may take an administrator.
+// This file handles nodes that were fenced by cutting them off from their disks. Such a node can rejoin
+// with its services still running. It must not be unfenced until those services have stopped, and
+// stopping them may need an administrator's help.
 
-// avoidCutOffNodes keeps resources away from each node that was cut off, until that node has been unfenced.
-// Otherwise a resource could be stopped for a move that never completes. A stopped resource may wait for the
-// unfencing, unless that is known to be blocked.
+// avoidCutOffNodes keeps resources from moving to a node that was cut off from its disks and has not
+// been unfenced yet. Otherwise, a resource could be stopped for a move that never completes. A resource
+// that is already stopped may still be assigned to the node, unless the unfencing is known to be
+// blocked.
 func (s *scheduler) avoidCutOffNodes() {
 	for _, n := range s.nodes {
 		if n.Standby || !s.isCutOff(n) {
@@ -38,8 +40,8 @@ func (s *scheduler) avoidCutOffNodes() {
 	}
 }
 
-// isCutOff reports whether a member was cut off and has not been unfenced since. Only Quorate's controller
-// writes the attribute cut_off.
+// isCutOff reports whether an online node was cut off from its disks by fencing and has not been
+// unfenced since. It relies on the cut_off attribute, which only Quorate's controller writes.
 func (s *scheduler) isCutOff(n *node) bool {
 	if !s.c.EnableUnfencing || !n.Online || isUnfenced(n) {
 		return false
@@ -48,8 +50,9 @@ func (s *scheduler) isCutOff(n *node) bool {
 	return document.Get(state, "cut_off") == "true"
 }
 
-// orderProbeAndUnfencing orders a probe after the unfencing of its node. The probe comes first instead if the
-// node has reported that the resource may still be active, because the result decides whether unfencing is safe.
+// orderProbeAndUnfencing orders a probe relative to the unfencing of its node. The unfencing normally
+// comes first. If the node has reported that the resource may still be active, the probe comes first,
+// because its result decides whether unfencing is safe.
 func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	if n.Remote || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) {
 		r.orderAfterUnfencing(n, probe, relOrdered)

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// demoteBeforeStop applies the inverse of a mandatory order such as "start A, then promote B".
-// If A is about to stop, B's promoted instances are demoted first, and are promoted again
-// once A has restarted. Pacemaker differs: it orders B's demotion before A's stop, but
-// schedules the demotion only if a colocation requires it.
+// demoteBeforeStop enforces a mandatory ordering such as "start A, then promote B" when A is about to
+// stop. B's promoted instances are demoted first, and are promoted again once A has restarted.
+// Pacemaker also orders B's demotion before A's stop, but runs the demotion only if a colocation
+// requires it.
 func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	clone := first.rsc
 	if clone.bundle != nil {
@@ -42,15 +42,16 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	return ch
 }
 
-// removesRole reports whether a stop or demote action leaves dependent resources without the role
-// that they need. It returns false for all other actions and for a live migration. It also returns
-// false if a clone keeps at least one instance in the role.
+// removesRole reports whether the action is a stop or demotion that leaves no instance of the resource
+// started or promoted, respectively. A stop that is part of a live migration is ignored.
 func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether the stop or demotion of a clone or bundle interrupts its instance on the
-// host of a promoted dependent resource, and that resource is to be promoted there again afterward.
+// restartsBelow reports whether a promoted dependent resource temporarily loses its local prerequisite.
+// The receiver is the stop or demotion of that prerequisite, a clone or bundle. The result is true if
+// the action interrupts the instance on the dependent's host, and the dependent will be promoted there
+// again afterward.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -63,13 +64,15 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	required := slices.ContainsFunc(promotions, (*action).isRequired)
 	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
-		// The order itself does not require the promotion if only the resource inside a container
-		// restarts, or if the dependent resource runs in a container.
+		// Checking for a required promotion is not enough. The ordering leaves the promotion optional
+		// if the prerequisite restarts inside its container, or if the dependent resource runs in a
+		// container.
 		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
 
-// regainsRole reports whether an instance is started or promoted again on its node after the task.
+// regainsRole reports whether an instance will be started again after a stop, or promoted again after a
+// demotion, on the same node. The task argument selects which of the two is checked.
 func (r *rsc) regainsRole(task string) bool {
 	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
 		return slices.ContainsFunc(p.findTask(inverse[task], p.soleActiveNode(), true), (*action).isRequired)
@@ -79,8 +82,9 @@ func (r *rsc) regainsRole(task string) bool {
 // isRequired reports whether an action has to run and is able to.
 func (a *action) isRequired() bool { return a.is(runnable) && !a.is(optional) }
 
-// losesRole reports whether the scheduled stops or demotions, depending on the task, leave no
-// complete instance of the resource started or promoted.
+// losesRole reports whether the scheduled actions take a role away from the resource on all nodes. The
+// role is Started if the task is a stop, and Promoted if it is a demotion. An instance keeps the role
+// only if all of its primitives do.
 func (r *rsc) losesRole(task string) bool {
 	ending := false
 	for _, instance := range r.roleHolders() {
@@ -93,8 +97,9 @@ func (r *rsc) losesRole(task string) bool {
 	return ending
 }
 
-// roleChange reports whether all primitives of an instance stay started or promoted, depending on
-// the task, and whether a scheduled stop or demotion ends that role for any of them.
+// roleChange reports what happens to an instance's role during the transition. The role is Started if
+// the task is a stop, and Promoted if it is a demotion. The first result is true if all of the
+// instance's primitives have the role and keep it. The second is true if any of them loses it.
 func (r *rsc) roleChange(task string) (keeps, ends bool) {
 	keeps = true
 	for _, p := range r.primitives() {
@@ -105,10 +110,12 @@ func (r *rsc) roleChange(task string) (keeps, ends bool) {
 	return keeps, ends
 }
 
-// restoresRoleFor reports whether an action starts or promotes a clone or bundle that first loses
-// that role on all nodes, and whether the action "then" belongs to another resource. Pacemaker
-// considers only the clone's instance on the node of "then", so a dependent resource runs on while
-// the only promoted instance moves to a third node.
+// restoresRoleFor reports whether the action starts or promotes a clone or bundle after all of its
+// instances have lost that role. The result is false unless the action "then" belongs to another
+// resource.
+//
+// Pacemaker looks only at the instance on the dependent resource's node. It therefore leaves the
+// dependent resource running while the only promoted instance moves between two other nodes.
 func (a *action) restoresRoleFor(then *action) bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || then.rsc == nil || then.rsc.Top(true) == a.rsc.Top(true) ||
 		!a.s.c.IsRunByQuorate() {
@@ -123,9 +130,10 @@ func (a *action) restoresRoleFor(then *action) bool {
 	return false
 }
 
-// settleCollectiveOrders evaluates the mandatory orders that involve a group, clone or bundle again
-// until they require no further action. The flags of such a resource's pseudo actions are derived
-// on demand, so a restart that one order causes does not reach the next order by itself.
+// settleCollectiveOrders re-evaluates the mandatory orderings of groups, clones and bundles until no
+// more actions become required. This lets a restart propagate along a chain of orderings. Normal
+// propagation misses such restarts, because the flags of these resources' pseudo actions are computed
+// on demand.
 func (s *scheduler) settleCollectiveOrders() {
 	for before := -1; s.c.IsRunByQuorate(); {
 		required := 0
@@ -161,9 +169,9 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 	}
 }
 
-// promoteAfterRestart requires the promotion of an instance that is demoted only because an ordering
-// restarts it. It ignores all other actions. Pacemaker leaves that promotion out, so the resources that
-// depend on it are not restarted, and the monitor of the promoted role fails.
+// promoteAfterRestart makes sure that an instance is promoted again after an ordering has forced its
+// demotion. It does nothing unless the action is such a promotion. Pacemaker omits the promotion. As a
+// result, dependent resources are not restarted, and the monitor of the promoted role fails.
 func (a *action) promoteAfterRestart() {
 	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
 		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
@@ -185,14 +193,15 @@ func (a *action) propagate() {
 	}
 }
 
-// interruptsResource reports whether a primitive's stop or demotion will run and is not part of a
-// live migration. The stop on the source of a completed migration is part of it.
+// interruptsResource reports whether a primitive's stop or demotion will really interrupt the service.
+// The action must be required and runnable, and must not belong to a live migration. The final stop on
+// a migration's source node belongs to the migration.
 func (a *action) interruptsResource() bool {
 	return a.is(runnable) && !a.is(optional) && !a.is(migratable) && a.rsc.activeOn(a.node)
 }
 
-// roleHolders returns the resources of which at least one must have a role for r to have it. These
-// are the instances of a clone or bundle, and otherwise r itself.
+// roleHolders returns the instances of a clone or bundle, or r itself for any other resource. Resource
+// r counts as having a role if at least one of the returned resources has it.
 func (r *rsc) roleHolders() []*rsc {
 	switch {
 	case r.bundle != nil && r.bundle.child != nil:
@@ -216,8 +225,9 @@ func (r *rsc) primitives() []*rsc {
 	return list
 }
 
-// awaitStopsAfterFailedDemotions makes everything that is ordered after an instance's demotion wait
-// for the instance's stop if the demotion has failed. Only the stop can then end the promoted role.
+// awaitStopsAfterFailedDemotions handles instances whose demotion has failed. Such an instance may stay
+// promoted until it stops. Every action that is ordered after the demotion must therefore wait for the
+// stop.
 //
 // Pacemaker treats the instance as demoted. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
@@ -240,14 +250,15 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 	}
 }
 
-// replacesDemotion reports whether an action is the required or blocked stop of an instance whose
-// demotion has failed. With on-fail=ignore, the stop is neither.
+// replacesDemotion reports whether the action is a stop that has to end the promoted role after a
+// failed demotion. The stop must be required, or its resource must be blocked. With on-fail=ignore, the
+// result is therefore false.
 func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }
 
-// actionsAfterDemotionOf returns the actions outside an instance's clone or bundle that the
-// ordering puts after the demotion of that instance.
+// actionsAfterDemotionOf returns the actions that this ordering places after the demotion of an
+// instance. It omits the actions of the instance's own clone or bundle.
 func (o *ordering) actionsAfterDemotionOf(instance *rsc) []*action {
 	if o.first == nil || o.first != instance && !instance.hasAncestor(o.first) || !o.rel.is(relOrdered) {
 		return nil

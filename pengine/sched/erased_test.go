@@ -52,7 +52,7 @@ func TestResourceThatIsRemovedBeforeItsProbeIsStopped(t *testing.T) {
 	})
 }
 
-func TestPromotionWaitsForAReplicaThatIsRemovedBeforeItsProbes(t *testing.T) {
+func TestPromotionWaitsForRemovedUnprobedReplica(t *testing.T) {
 	const (
 		container  = "ran n1 b-podman-1 start\n"
 		connection = "ran n1 b-1 start type=remote container=b-podman-1\n"

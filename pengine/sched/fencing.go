@@ -155,10 +155,10 @@ func (s *scheduler) fenceAndShutDown() {
 			down = s.fenceOp(n, "", false, "node is unclean", false)
 			s.orderVsFencing(down)
 			if n.Maintenance && len(n.Running) > 0 && s.c.IsRunByQuorate() {
-				down.meta.set("replan", "true") // the node's resources are unmanaged until it has been fenced
+				down.meta.set("replan", "true") // fencing ends the maintenance of the node's resources
 			}
 			if awaited[n] {
-				down.meta.set("replan", "true") // the next plan has the shutdown of the migration's target
+				down.meta.set("replan", "true") // the next plan can then shut down the migration's target
 			}
 			if n != s.c.DC {
 				if !s.c.Options.ConcurrentFencing && len(fencing) > 0 {
@@ -195,9 +195,11 @@ func (s *scheduler) fenceAndShutDown() {
 	}
 }
 
-// holdMigrationTargets postpones the shutdown of each node that is the target of a migration from
-// a node that this plan fences, and returns those sources. The resource can arrive until the source
-// has been fenced. A target that left earlier would have to be fenced too, which a watchdog cannot do.
+// holdMigrationTargets postpones the shutdown of a migration's target node if this plan fences the
+// migration's source. It returns the source nodes.
+//
+// The resource can still arrive on the target until the source has been fenced. If the target left
+// before then, it would have to be fenced too, and watchdog fencing cannot do that.
 func (s *scheduler) holdMigrationTargets(managed bool) map[*node]bool {
 	sources := map[*node]bool{}
 	for _, n := range s.nodes {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The resource p runs on a node whose name now belongs to the guest of vm2. It prefers n2.
+// In this configuration, the resource p runs on node g, but the name g has since been given to the
+// guest node of vm2. The resource prefers n2.
 const reassignedName = `primitive vm2 meta.remote-node=g
 ran n1 vm2 monitor rc=7
 ran n2 vm2 monitor rc=7
@@ -19,7 +20,7 @@ ran n2 p monitor rc=7
 ran g p start
 `
 
-func TestResourcesLeaveTheFormerContainerOfAGuestNode(t *testing.T) {
+func TestResourcesLeaveGuestNodeWhenItsContainerChanges(t *testing.T) {
 	for name, vm := range map[string]string{"it is deleted": "", "it stays": "primitive vm\nlocation lv vm n1 100\n"} {
 		t.Run(name, func(t *testing.T) {
 			text := runningGuest + vm + reassignedName
@@ -30,7 +31,7 @@ func TestResourcesLeaveTheFormerContainerOfAGuestNode(t *testing.T) {
 	}
 }
 
-func TestResourcesLeaveARemoteNodeThatBecomesAGuestNode(t *testing.T) {
+func TestResourcesLeaveRemoteNodeThatBecomesGuestNode(t *testing.T) {
 	remote := strings.NewReplacer(`<lrm id="far"/>`, `<lrm id="g"><lrm_resources/></lrm>`,
 		`absent="false"`, `absent="false" address="192.0.2.1 3121"`, "far start", "g start type=remote", "far", "g").Replace(runningRemote)
 	scheduleOnTwoNodes(t, "", remote+reassignedName).checkOrder(t, "p_stop_0@g", "p_start_0@n2")
@@ -44,7 +45,7 @@ func TestGuestNodeStartsInItsNewContainerOnceTheFormerOneIsEmpty(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+"primitive vm").checkOrder(t, "vm2_start_0@n2", "g_start_0@n2")
 }
 
-func TestFutureContainerAvoidsRemoteNodes(t *testing.T) {
+func TestResourceAboutToHostGuestAvoidsRemoteNodes(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")
 }

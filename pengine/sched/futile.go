@@ -5,13 +5,17 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// futileActions holds the keys of the starts and promotions of clone instances that an earlier round
-// required but left out of the graph. Such an action is required again in every transition. If it made
-// its clone's action required too, as in Pacemaker, the resources that are ordered after the clone
-// would restart forever. The same goes for the parts of a bundle, and for the pseudo action of an order
-// with clone-min or require-all=false if the stops or demotions that required it are blocked.
+// futileActions holds the keys of actions that are required but can never take effect. Such an action
+// is required again in every transition. In Pacemaker, it also makes its clone's action required, so
+// the resources that are ordered after the clone restart forever. An earlier scheduling round finds two
+// kinds of futile action:
+//   - The start or promotion of a clone instance or of a part of a bundle, if it was left out of the
+//     graph.
+//   - The pseudo action of an ordering with clone-min or require-all=false, if the stops or demotions
+//     that made it required are blocked.
 //
-// A key has the value false if its action was in the graph of a later round. It then keeps that value.
+// If a later round finds that the action takes effect after all, its value becomes false and stays
+// false.
 type futileActions map[string]bool
 
 // isFutile reports whether the action must be treated as optional by the actions that follow it.
@@ -32,7 +36,9 @@ func (s *scheduler) updateFutileActions() (changed bool) {
 	return changed
 }
 
-// hasEffect reports whether the finished graph does what an action stands for.
+// hasEffect reports whether the action really does something in the finished graph. An ordinary action
+// only has to be in the graph. For a pseudo action with a minimum, such as clone-min, the number of
+// available prerequisites must fall below that minimum.
 func (a *action) hasEffect() bool {
 	if a.minRunnable > 0 {
 		return a.fallsBelowMinimum()
@@ -40,7 +46,8 @@ func (a *action) hasEffect() bool {
 	return a.is(inGraph)
 }
 
-// isRequiredInVain reports whether an action has no effect, but may restart other resources.
+// isRequiredInVain reports whether a required action achieves nothing but could still cause other
+// resources to restart.
 func (a *action) isRequiredInVain(needed map[*status.Resource]bool) bool {
 	switch {
 	case a.is(optional):

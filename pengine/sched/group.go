@@ -251,7 +251,8 @@ func (g group) updateOrdered(first, then *action, n *node, flags, filter actionF
 		wasRunnable := b.is(runnable)
 		ch |= m.v.updateOrdered(first, b, n, flags, filter, rel)
 		if wasRunnable && !b.is(runnable) && g.s.c.IsRunByQuorate() {
-			// Otherwise the member's monitors could stay in the graph and wait forever.
+			// Propagate the change. Otherwise, the member's monitors could stay in the graph and wait
+			// forever for an action that cannot run.
 			for _, v := range slices.Backward(b.after) {
 				g.s.update(v.action)
 			}

@@ -5,9 +5,10 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// A guest node is fenced by stopping its container, and the stops in the guest follow that fencing. If a
-// resource in the guest is also ordered after the container, directly or not, the container's stop waits for
-// those stops. Pacemaker leaves this cycle in the graph, and the guest is never recovered.
+// This file breaks an ordering cycle in the fencing of guest nodes. A guest node is fenced by stopping
+// its container, and the resources in the guest count as stopped only after that. But if one of those
+// resources is ordered after the container, it has to stop before the container does. Pacemaker leaves
+// this cycle in the graph, and the guest is never recovered.
 
 // breakGuestFencingCycles removes the cycles in which the fencing of a guest node waits for itself.
 func (s *scheduler) breakGuestFencingCycles() {
@@ -26,8 +27,9 @@ func (s *scheduler) breakGuestFencingCycles() {
 	}
 }
 
-// stopOutsideGuestFirst lets the stops outside a guest run before the guest's fencing f, if the fencing waits
-// for them. They keep their order among themselves, but no longer wait for the stops that the fencing implies.
+// stopOutsideGuestFirst breaks the cycle for the guest fencing action f. The fencing waits for some
+// stops outside the guest, which in turn wait for the stops inside the guest. This function removes the
+// second wait. The stops outside the guest keep their order among themselves.
 func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
 		if a.node == f.node || a.activates() {
@@ -39,7 +41,8 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 			}
 		}
 	}
-	// A group or clone may now count as stopped while it still runs in the guest, so nothing may rely on that.
+	// A group or clone may now count as stopped while it still runs in the guest. To be safe, make
+	// starts, promotions and migrations wait for the fencing.
 	earlier := s.predecessors(f)
 	for _, a := range s.actions {
 		if a.activates() && !earlier[a] {

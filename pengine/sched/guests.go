@@ -60,10 +60,9 @@ func (r *rsc) lostHosts() []*node {
 	return slices.DeleteFunc(hosts, func(n *node) bool { return n == nil || !n.Unclean || n.IsGuest() })
 }
 
-// actionsProvingStopped returns the probes and fencing actions whose success proves that a
-// container is stopped. It returns no actions if the container is known to be active. The second
-// result is false if no proof is possible, because one of the container's possible hosts can be
-// neither probed nor fenced.
+// actionsProvingStopped returns the probes and fencing actions that must succeed to prove that a
+// container is stopped. It returns no actions if the container is known to be active. The second result
+// is false if the container might be on a host that can be neither probed nor fenced.
 func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	if len(r.ActiveOn) > 0 {
 		return nil, true
@@ -84,8 +83,7 @@ func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	return proofs, possible
 }
 
-// allowsNesting reports whether r is a guest node's container that is allowed to run on a remote
-// node.
+// allowsNesting reports whether r is the container of a guest node and may itself run on a remote node.
 func (r *rsc) allowsNesting() bool {
 	conn := r.guestConnection()
 	return conn != nil && conn.has(nestingAllowed)
@@ -145,8 +143,9 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// blockPromotionsBeside blocks the promotions in a bundle if its replica n may be promoted without a history
-// that says so, and can be neither probed nor stopped.
+// blockPromotionsBeside blocks all promotions in a bundle while one replica may be promoted without the
+// scheduler's knowledge. That is the case if the replica's node n has no history for the instance, and
+// the replica can be neither probed nor stopped.
 func (s *scheduler) blockPromotionsBeside(n *node) {
 	if !n.IsGuest() || !s.c.WasInUse(n) || n.Connection.Is(status.Removed) {
 		return
@@ -225,7 +224,8 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 	return actions
 }
 
-// activations returns the starts of an inactive primitive, and the promotions of one that is not promoted.
+// activations returns the actions that would give a primitive a role that it does not have yet. These
+// are its starts if it is inactive, and its promotions if it is not promoted.
 func (r *rsc) activations() (actions []*action) {
 	if len(r.ActiveOn) == 0 {
 		actions = r.findTask(taskStart, nil, false)
@@ -236,8 +236,9 @@ func (r *rsc) activations() (actions []*action) {
 	return actions
 }
 
-// nodesNotReconnected returns the names of the nodes that are marked [status.Node.Reconnecting],
-// but whose connection the graph does not start or whose container it shuts down.
+// nodesNotReconnected returns the names of the nodes that were expected to reconnect
+// ([status.Node.Reconnecting]) but will not. Either the graph does not start the node's connection, or
+// it stops the node's container.
 func (s *scheduler) nodesNotReconnected() []string {
 	var names []string
 	for _, n := range s.nodes {

@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// holdMigrations makes each live migration that is under way end on its target, whatever the
-// preferences say now. Any other node would cost a restart, whereas a later transition can move the
-// resource live. The resources that it must run with are held on the target too, because they are
-// assigned first.
+// holdMigrations pins each resource that is in the middle of a live migration to the migration's
+// target, even if another node now scores higher. Choosing another node would force a restart, whereas
+// a later transition can still move the resource live. Resources that it must be colocated with are
+// pinned too, because they are assigned before it.
 func (s *scheduler) holdMigrations() {
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -33,8 +33,9 @@ func (s *scheduler) holdMigrations() {
 	}
 }
 
-// recheckAfterHolds makes the DC plan again as soon as it is idle, so that the preferences apply to
-// the resources that were held. That is pointless unless the graph stops one of them somewhere.
+// recheckAfterHolds makes the DC run the scheduler again as soon as it is idle. Resources that were
+// pinned to a migration's target can then move to their preferred nodes. The extra run is requested
+// only if the graph contains a stop for one of those resources.
 func (s *scheduler) recheckAfterHolds() {
 	if slices.ContainsFunc(s.actions, func(a *action) bool {
 		return a.task == taskStop && a.rsc != nil && a.rsc.heldOn != nil && a.is(inGraph)
@@ -54,8 +55,8 @@ func (r *rsc) migratingTo() *node {
 	return r.MigrationTarget
 }
 
-// withMandatoryPrimaries adds r to a list, together with the primitives on whose node it has to run.
-// Clones and bundles are left out, because they place their own instances.
+// withMandatoryPrimaries appends r to a list, along with every primitive that r must be colocated with,
+// directly or indirectly. It omits clones and bundles, because they place their own instances.
 func (r *rsc) withMandatoryPrimaries(list []*rsc) []*rsc {
 	if slices.Contains(list, r) {
 		return list
@@ -71,16 +72,17 @@ func (r *rsc) withMandatoryPrimaries(list []*rsc) []*rsc {
 	return list
 }
 
-// mayBeHeldOn reports whether nothing mandatory keeps the resource off a node.
+// mayBeHeldOn reports whether the resource can be pinned to node n. A ban or an unavailable node rules
+// that out, but a finite negative score does not.
 func (r *rsc) mayBeHeldOn(n *node) bool {
 	a := r.allowed.get(n)
 	return a != nil && a.score > -infinity && isAvailable(n) && r.NextRole != status.RoleStopped &&
 		(r.Is(status.Managed) || r.activeOn(n)) && (r.heldOn == nil || r.heldOn == n)
 }
 
-// applyHold leaves the node on which the resource is held as its only choice, unless it is banned
-// from that node by now. It runs just before the choice, so that the bans do not spread to other
-// resources through optional colocations.
+// applyHold bans a pinned resource from all nodes except the migration's target. It does nothing if the
+// resource is no longer allowed on the target. It runs just before the resource is assigned, so that
+// the bans do not spread to other resources through optional colocations.
 func (r *rsc) applyHold() {
 	if !r.mayBeHeldOn(r.heldOn) {
 		return
@@ -95,7 +97,8 @@ func (r *rsc) applyHold() {
 	}
 }
 
-// homeNode returns the node on which an instance is held, or else its current node.
+// homeNode returns the migration target to which an instance is pinned. If there is none, it returns
+// the instance's current node.
 func (r *rsc) homeNode() *node {
 	for _, k := range r.primitives() {
 		if k.heldOn != nil {
@@ -105,9 +108,9 @@ func (r *rsc) homeNode() *node {
 	return r.CurrentNode()
 }
 
-// relationAfter returns the relation with which an action follows another one. The stop on the
-// source of a completed migration only cleans up while the resource runs on its target, so it does
-// not make dependent resources or later group members stop.
+// relationAfter returns the relation to use when this action is ordered after "first". That is normally
+// rel. The exception is the stop on the source of a completed migration. The resource keeps running on
+// the target, so this stop must not force dependent resources or later group members to stop.
 func (a *action) relationAfter(first *action, rel relation) relation {
 	if a.is(migrationAbort) && rel.is(relOrdered) && first.rsc != a.rsc && len(a.rsc.ActiveOn) > 0 &&
 		!a.rsc.activeOn(a.node) && a.s.c.IsRunByQuorate() {
@@ -116,10 +119,10 @@ func (a *action) relationAfter(first *action, rel relation) relation {
 	return rel
 }
 
-// flagsBefore returns the flags with which an action precedes the stop or demotion of a
-// prerequisite. That stop or demotion cancels the migration of an action that has the flag
-// "migratable". The flag is therefore left out if the migration is half finished and the
-// prerequisite is a clone that keeps its role on the target.
+// flagsBefore returns the flags to use for this action when it is ordered before the stop or demotion
+// of a prerequisite. Such an ordering cancels a migration if the flags include "migratable". That flag
+// is removed to let a half-finished migration continue, provided that the prerequisite is a clone that
+// keeps its role on the migration's target.
 func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	target := a.rsc.MigrationTarget
 	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A refresh has erased the history of the instance in the replica b-1, which may be promoted.
-// The container and the connection of that replica are left to each test.
+// In this bundle, a refresh has erased the history of the instance in replica b-1, so that instance may
+// be promoted. Each test adds the history of that replica's container and connection.
 const unprobedReplica = `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.ip-range-start=192.0.2.1
   primitive p
 defaults resource-stickiness=100
@@ -91,7 +91,7 @@ func TestPromotionIsBlockedByAnUnreachableReplica(t *testing.T) {
 	})
 }
 
-func TestPrerequisiteOfUnprobedResourceWaitsForTheEndOfItsGuest(t *testing.T) {
+func TestPrerequisiteOfUnprobedResourceRunsUntilGuestIsDown(t *testing.T) {
 	const (
 		config   = stoppingBase + "primitive p\norder o base p\nprimitive vm meta.remote-node=g"
 		disabled = " meta.target-role=Stopped\n"

@@ -24,7 +24,8 @@ func (s *scheduler) internalConstraints() {
 func (s *scheduler) checkHistory() {
 	for _, n := range s.nodes {
 		if s.c.IsReaddressed(n) {
-			// Empty the node through the old connection. The next transition connects to the new address.
+			// Stop the node's resources through the old connection, and then disconnect. The next
+			// transition connects to the new address.
 			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
 		}
 		if !n.Maintenance && !isAvailable(n) {

@@ -96,8 +96,8 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// isAllowedOn reports whether the resource is allowed on a node. The node is passed by reference,
-// and is set to nil if the resource is not allowed there.
+// isAllowedOn reports whether the resource is allowed on the node *n. If it is not, isAllowedOn also
+// sets *n to nil.
 func (r *rsc) isAllowedOn(n **node) bool {
 	if *n == nil {
 		return true
@@ -407,7 +407,8 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	return ch
 }
 
-// orderWithoutPartner applies an interleaved order to an instance that will have no partner.
+// orderWithoutPartner applies an interleaved ordering to an instance whose node will have no matching
+// instance of the other clone.
 func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) changedActions {
 	r.notePartnerMissing(task, rel)
 	if rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && r.assignNode(nil, true, true) {
@@ -420,8 +421,9 @@ func (r *rsc) orderWithoutPartner(first *action, task string, rel relation) chan
 	return 0
 }
 
-// blockAfter applies an asymmetrical order to an instance that has no partner. The instance keeps its
-// present role, but does not start or is not promoted, depending on the task.
+// blockAfter blocks the required starts or promotions of an instance, as selected by task. It is used
+// if an asymmetrical interleaved ordering finds no matching instance of the other clone. The instance
+// keeps its current role.
 func (r *rsc) blockAfter(first *action, task string) {
 	if task != taskStart && task != taskPromote {
 		return

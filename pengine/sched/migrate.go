@@ -17,16 +17,17 @@ func (r *rsc) canMigrate(current *node) bool {
 		!slices.Contains(r.s.noMigration, r.ID)
 }
 
-// impossibleMigrations returns the IDs of the resources whose migration the finished graph can
-// neither complete nor replace with a stop and a start. There are three cases:
-//   - A prerequisite restarts under a half-finished migration.
+// impossibleMigrations returns the IDs of the resources whose live migration is stuck in the finished
+// graph: the graph neither completes the migration nor replaces it with a stop and a start. There are
+// three cases:
+//   - A prerequisite restarts while the migration is half finished.
 //   - The orderings have canceled a half-finished migration. The graph then lacks the stop on the
 //     target.
-//   - A migration waits for itself, for example because it needs the start of a prerequisite that
-//     cannot stop until the resource has left.
+//   - The migration is part of an ordering cycle. For example, it waits for a prerequisite to restart,
+//     but the prerequisite cannot stop until the resource has left.
 //
-// Pacemaker uses such graphs as they are. For compatibility, the result is empty for a CIB that
-// comes from Pacemaker.
+// Pacemaker uses such graphs as they are. For compatibility, the result is empty for a CIB that comes
+// from Pacemaker.
 func (s *scheduler) impossibleMigrations() []string {
 	var ids []string
 	for _, a := range s.actions {
@@ -41,7 +42,8 @@ func (s *scheduler) impossibleMigrations() []string {
 	return ids
 }
 
-// losesPrerequisiteOn reports whether a clone or bundle restarts that the resource needs in order to run on a node.
+// losesPrerequisiteOn reports whether the resource would lose a prerequisite if it ran on node n,
+// because a clone or bundle that it depends on restarts.
 func (r *rsc) losesPrerequisiteOn(n *node) bool {
 	for _, start := range r.findTask(taskStart, nil, false) {
 		if slices.ContainsFunc(start.before, func(in *orderingEdge) bool {
@@ -155,7 +157,8 @@ func (s *scheduler) orderMigrations(o *ordering) {
 	case t1 == taskStop && o.appliesToMembersOf(o.first):
 		for _, m := range o.first.primitives() {
 			if m.MigrationTarget != nil {
-				// It is too late to delay the migration, but the prerequisite's stop can cancel it.
+				// This migration has already begun, so it cannot be delayed. Order the member's own
+				// task instead, so that a stop of the prerequisite can cancel the migration.
 				orderTasks(m, t1, o.then, t2, o.rel)
 			} else {
 				orderMigrationsOf(m, t1, o.then, t2)
@@ -166,9 +169,9 @@ func (s *scheduler) orderMigrations(o *ordering) {
 	}
 }
 
-// appliesToMembersOf reports whether the ordering has to be applied to the migrations of a group's
-// members or a clone's instances. Pacemaker looks for migrations only on the group or clone itself,
-// which has none.
+// appliesToMembersOf reports whether the ordering must also cover the live migrations of r's group
+// members or clone instances. Pacemaker misses those migrations, because it looks only at the actions
+// of the group or clone itself.
 func (o *ordering) appliesToMembersOf(r *rsc) bool {
 	return (r.Variant == status.Group || r.Variant == status.Clone) && o.rel&relMandatory != 0 &&
 		r.hasFlagInTree(status.Migratable) && r.s.c.IsRunByQuorate()

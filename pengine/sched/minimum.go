@@ -5,9 +5,9 @@ package sched
 
 import "slices"
 
-// restartBelowMinimum handles the pseudo action of an order with clone-min or require-all=false. If
-// the transition leaves too few prerequisites in their role for a while, it requires the action, so
-// that the dependent resources stop first and start again afterward. It ignores all other actions.
+// restartBelowMinimum restarts the dependent resources of an ordering with clone-min or
+// require-all=false if too few prerequisites stay available during the transition. To do so, it marks
+// the ordering's pseudo action as required. It does nothing if the receiver is any other action.
 func (a *action) restartBelowMinimum() {
 	if a.minRunnable == 0 || !a.is(runnable) || a.isFutile() || !a.fallsBelowMinimum() {
 		return
@@ -18,7 +18,9 @@ func (a *action) restartBelowMinimum() {
 	}
 }
 
-// fallsBelowMinimum reports whether too few prerequisites of such a pseudo action keep their role.
+// fallsBelowMinimum reports whether the transition leaves fewer prerequisites in their role than an
+// ordering requires. The receiver is the pseudo action of an ordering with clone-min or
+// require-all=false.
 func (a *action) fallsBelowMinimum() bool {
 	var prerequisites []*rsc
 	var task string
@@ -45,8 +47,9 @@ func (a *action) fallsBelowMinimum() bool {
 	return ending && keeping < a.minRunnable
 }
 
-// delayMigrations makes the migrations of the resources that must start after an action wait for it
-// too. If such a migration then waits for itself, it becomes a stop and a start.
+// delayMigrations extends this action's orderings to live migrations: if a resource's start waits for
+// the action, so does its migration. If that creates a cycle, the migration is later replaced with a
+// stop and a start.
 func (a *action) delayMigrations() {
 	for _, out := range a.after {
 		if !out.rel.is(relFirstImpliesThen) || out.action.task != taskStart {
@@ -60,8 +63,9 @@ func (a *action) delayMigrations() {
 	}
 }
 
-// keepsRole reports whether a complete instance of the resource is left alone by the scheduled stops
-// or demotions, depending on the task.
+// keepsRole reports whether at least one instance of the resource keeps its role throughout the
+// transition. The role is Started if the task is a stop, and Promoted if it is a demotion. All
+// primitives of the instance must keep the role.
 func (r *rsc) keepsRole(task string) bool {
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)

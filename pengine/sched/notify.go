@@ -32,9 +32,9 @@ type notifyEntry struct {
 	node *node
 }
 
-// newNotification creates the pseudo actions for the notifications around a task. The
-// pre-notification precedes the first action argument, and the post-notification follows the
-// second. If an action is nil, its notification is omitted.
+// newNotification creates the pseudo actions for the notifications around a task. The pre-notification
+// runs before the action "act", and the post-notification runs after the action "complete". If either
+// action is nil, its notification is omitted.
 func (r *rsc) newNotification(task string, act, complete *action) *notification {
 	if !r.Is(status.Notify) {
 		return nil

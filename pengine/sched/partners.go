@@ -9,16 +9,19 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Orders are applied after nodes and roles have been chosen. Only then does it turn out that an instance of an
-// interleaved clone or bundle lacks a partner, so that it cannot start or be promoted. Pacemaker may have chosen
-// that instance for promotion by then, or placed other resources beside it. For a CIB that comes from a Quorate
-// cluster, the stages run again, and those choices avoid the instance.
+// This file handles instances of an interleaved clone or bundle that have no partner, that is, no
+// matching instance of their prerequisite on the same node. Such an instance cannot start or be
+// promoted. The scheduler finds that out only when it applies the orderings, after nodes and roles have
+// been chosen. By then, it may have chosen the instance for promotion or colocated other resources with
+// it. Pacemaker keeps those choices. In a Quorate cluster, the scheduler runs again and avoids the
+// instance.
 
-// A strandedTask is the start or promotion of an instance on a node where an interleaved order rules it out.
+// A strandedTask is a start or promotion of an instance that cannot run on a particular node, because
+// an interleaved ordering finds no partner instance there.
 type strandedTask struct{ instance, node, task string }
 
-// strandedTasks holds the findings of the earlier rounds. A task has the value false if a later round showed
-// that it can run after all. It then keeps that value.
+// strandedTasks holds the starts and promotions that earlier scheduling rounds found to be impossible.
+// If a later round shows that a task can run after all, its value becomes false and stays false.
 type strandedTasks map[strandedTask]bool
 
 // isStranded reports whether an earlier round found that the task cannot run on the instance's assigned node.
@@ -38,8 +41,9 @@ func (r *rsc) destination() *nodeScore {
 	return r.assignedTo()
 }
 
-// canBePromoted reports whether the interleaved orders allow the promotion of an instance. Those of a bundle
-// apply to the instance's container.
+// canBePromoted reports whether the interleaved orderings allow an instance to be promoted. For an
+// instance inside a bundle, it checks the instance's container, because the bundle's orderings apply to
+// the container.
 func (r *rsc) canBePromoted(on *node) bool {
 	if r.isInBundleOn(on) {
 		r = r.s.of[on.Connection.Launcher]
@@ -91,7 +95,8 @@ func (s *scheduler) updateStrandedTasks() (again bool) {
 	return again
 }
 
-// keepsRole reports whether the instance has the role already, and the graph does not end it.
+// keepsRole reports whether the instance is already started or promoted, as m.task would make it, and
+// stays so during the transition.
 func (m missingPartner) keepsRole() bool {
 	r := m.instance
 	if m.task == taskPromote {
@@ -106,7 +111,9 @@ func (m missingPartner) keepsRole() bool {
 	})
 }
 
-// affectsChoices reports whether the instance may have been chosen for promotion or have attracted a resource.
+// affectsChoices reports whether the missing partner could change the scheduler's decisions. It could
+// if the instance may have been chosen for promotion, or if other resources are colocated with its
+// clone.
 func (m missingPartner) affectsChoices() bool {
 	if m.task == taskPromote {
 		return m.instance.roleRsc().State(false) == status.RolePromoted

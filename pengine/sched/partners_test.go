@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/pengine/internal/terse"
 )
 
-// Each prerequisite "a" has the role that its order needs only on n2. All other resources prefer n1.
+// In each of these configurations, the prerequisite "a" reaches the required role only on node n2. All
+// other resources prefer n1.
 var prerequisitesOnSecondNode = map[string]string{
 	"banned":     "clone a\n  primitive ap\nlocation ban a n1 -INFINITY\norder o a b",
 	"single":     "clone a meta.clone-max=1\n  primitive ap\nlocation la a n2 10\norder o a b",
@@ -33,7 +34,7 @@ node n2 transient.master-bp=5 transient.master-bq=5 transient.master-ap=5
 	return steps
 }
 
-func TestInstanceWithoutPartnerIsNotChosen(t *testing.T) {
+func TestInterleavedInstanceWithoutPartnerIsAvoided(t *testing.T) {
 	const clone = "clone b meta.interleave=true meta.promotable=true\n"
 	for name, c := range map[string]struct{ config, want, unwanted string }{
 		"promotion":          {clone + "  primitive bp\n", "promote bp on n2", "start bp on n1"},
@@ -80,7 +81,7 @@ func TestInstanceIsPromotedBesideItsPartner(t *testing.T) {
 	}
 }
 
-func TestAsymmetricalOrderLeavesARunningInstanceWithoutPartnerAlone(t *testing.T) {
+func TestAsymmetricalOrderingKeepsUnpairedInstanceRunning(t *testing.T) {
 	for _, action := range []string{"start", "promote"} {
 		root := settledStack(t, `clone a
   primitive ap

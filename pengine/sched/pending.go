@@ -5,14 +5,13 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitPendingStarts makes ordered resources wait for a start that is still pending. Those
-// resources wait for pseudo actions that follow the start, so the pseudo actions are kept in the
-// graph. Examples are the "running" action of a group, clone or bundle, and the pseudo action for
-// clone-min or require-all=false. The pseudo actions stay optional, so they do not restart
-// anything.
+// awaitPendingStarts makes dependent resources wait for a start that is still pending. They often
+// depend on the start through a pseudo action, such as the "running" action of a group or the pseudo
+// action for clone-min. This function therefore keeps such pseudo actions in the graph. They stay
+// optional, so they do not restart anything.
 //
-// Pacemaker does not keep these pseudo actions. For compatibility, this step is skipped for a CIB
-// that comes from Pacemaker.
+// Pacemaker does not keep these pseudo actions. For compatibility, this step is skipped for a CIB that
+// comes from Pacemaker.
 func (s *scheduler) awaitPendingStarts() {
 	s.walk++
 	for _, a := range s.actions {
@@ -33,8 +32,8 @@ func (s *scheduler) awaitPendingStarts() {
 	}
 }
 
-// keepFollowingPseudoActions keeps the pseudo actions after an optional action in the graph, as if
-// that action were required.
+// keepFollowingPseudoActions takes an optional action and forces the pseudo actions that follow it into
+// the graph, as if the action were required.
 func (s *scheduler) keepFollowingPseudoActions(a *action) {
 	for _, out := range a.after {
 		then := out.action

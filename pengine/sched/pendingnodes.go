@@ -5,9 +5,9 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitDemotionsOnPendingNodes blocks the promotions of a clone while one of its instances has to be
-// demoted on a node that has not joined. That demotion cannot run, and the usual ordering of
-// promotions after demotions ignores actions that cannot run.
+// awaitDemotionsOnPendingNodes blocks a clone's promotions if one of its instances must be demoted on a
+// node that has not joined yet. The usual ordering of promotions after demotions does not cover this
+// case, because it ignores demotions that cannot run.
 //
 // Pacemaker promotes regardless. For compatibility, this step is skipped for a CIB that comes from
 // Pacemaker.

@@ -5,16 +5,17 @@ package sched
 
 import "slices"
 
-// A remote or guest node is available only after its connection has started. Whatever that start
-// waits for can therefore not wait for the node. This file keeps such prerequisites off the node, and
-// removes the optional waits that would form a cycle.
+// This file prevents ordering cycles that involve the connection to a remote or guest node. Nothing can
+// run on such a node until its connection has started, so the connection's prerequisites must not
+// depend on the node. They are banned from the node, and optional orderings that would form a cycle are
+// removed.
 //
-// Pacemaker creates these cycles. For compatibility, so does the scheduler for a CIB that comes from
+// Pacemaker creates these cycles. For compatibility, they are left in place for a CIB that comes from
 // Pacemaker.
 
-// banPrerequisites bans from each remote or guest node the resources that must start before its
-// connection or container. A resource that already runs there is left alone until it stops, because no
-// order of stops would satisfy its constraint.
+// banPrerequisites bans a resource from a remote or guest node if the resource must start before that
+// node's connection or container. If the resource already runs there, it only gets a warning, because
+// there is no way to move it without violating the constraint.
 func (s *scheduler) banPrerequisites() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
@@ -52,7 +53,8 @@ type orderSide struct {
 	pseudo *action
 }
 
-// requirements lists, for each side of an ordering, what must be active before it can start.
+// requirements maps each resource or pseudo action in an ordering to the prerequisites that must be
+// active before it can start.
 type requirements map[orderSide][]orderSide
 
 func (s *scheduler) startRequirements() requirements {
@@ -152,9 +154,9 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 
 func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
 
-// skipProbes lets the predecessors of a connection's start run before the probes that need the
-// connection. It does so only for resources that are not allowed on the node, unless the node is known
-// to be idle.
+// skipProbes breaks the cycles in which a connection's start indirectly waits for a probe that needs
+// the connection. It lets the start's predecessors run without waiting for such a probe. It does so
+// only if the probed resource is not allowed on the node, or if the node is known to be idle.
 func (s *scheduler) skipProbes(start *action, n *node, idle bool) {
 	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
 		for _, in := range a.before {
@@ -169,7 +171,8 @@ func (s *scheduler) skipProbes(start *action, n *node, idle bool) {
 	}
 }
 
-// skipOptionalOrders drops the optional orders before a connection or its container that form a cycle.
+// skipOptionalOrders removes an optional ordering if it delays the start of a connection or its
+// container and is part of a cycle.
 func (s *scheduler) skipOptionalOrders(start *action) {
 	starts := []*action{start}
 	if l := start.rsc.launcher; l != nil {

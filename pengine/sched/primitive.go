@@ -84,9 +84,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies a colocation to its dependent resource r. Some colocations must not leave r
-// without a usable node: optional anti-colocations, and colocations of r's promoted role. If such a
-// colocation does, the previous scores are restored.
+// applyThisWith applies a colocation to its dependent resource r. If that leaves r without a usable
+// node, the previous scores are restored in two cases: for an optional anti-colocation, and for a
+// colocation of r's promoted role.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {

@@ -115,11 +115,13 @@ func (r *rsc) setInstanceRoles() {
 	}
 }
 
-// cannotBeDemoted reports whether an instance is promoted and unmanaged, for example because its node is in
-// maintenance. It counts toward promoted-max even if its node was removed. Pacemaker then promotes another instance
-// beside it, and for compatibility so does the scheduler for a CIB that comes from Pacemaker.
+// cannotBeDemoted reports whether an instance is stuck in the promoted role. There are two cases:
+//   - The instance is promoted and unmanaged, for example because its node is in maintenance.
+//   - Its demotion has failed, and its stop is blocked.
 //
-// The same holds if a demotion has failed, and the stop that would end the role is blocked.
+// Such an instance counts toward promoted-max, even if its node was removed. Pacemaker may promote an
+// additional instance instead. For compatibility, the result is always false for a CIB that comes from
+// Pacemaker.
 func (r *rsc) cannotBeDemoted() bool {
 	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
 		stuck := p.Role == status.RolePromoted && !p.Is(status.Managed) || p.Is(status.DemoteFailed) && r.hasFlagInTree(status.Blocked)
@@ -127,8 +129,8 @@ func (r *rsc) cannotBeDemoted() bool {
 	})
 }
 
-// isUnmanaged reports whether an instance is unmanaged. A group also counts if all its members are,
-// because the maintenance of a node marks only the primitives.
+// isUnmanaged reports whether an instance is unmanaged. A group also counts as unmanaged if all of its
+// members are, because node maintenance marks only primitives as unmanaged.
 func (r *rsc) isUnmanaged() bool {
 	return !r.Is(status.Managed) ||
 		!slices.ContainsFunc(r.primitives(), func(p *rsc) bool { return p.Is(status.Managed) }) && r.s.c.IsRunByQuorate()
@@ -402,7 +404,7 @@ func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
 func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
 	placed := dependent
 	if n := dependent.assignedTo().on(); n != nil && dependent.isInBundleOn(n) && dependent.s.c.IsRunByQuorate() {
-		placed = dependent.s.of[n.Connection.Launcher] // the primary runs beside the container, not in it
+		placed = dependent.s.of[n.Connection.Launcher] // compare with the container's host, where the primary runs
 	}
 	if findPairedInstance(placed, primary, c.primaryRole, false, c.attr) != nil {
 		dependent.Priority = dependent.Priority.Add(c.score)

@@ -94,8 +94,9 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
-// monitoredRole returns the role that the resource will have when its recurring operations run. An
-// unmanaged instance stays promoted, whatever role the scheduler wants for it.
+// monitoredRole returns the role that the resource will have when its recurring operations run. That is
+// normally its next role. A promoted instance that is unmanaged stays promoted, even if the scheduler
+// chose another role.
 func (r *rsc) monitoredRole() status.Role {
 	if r.Role == status.RolePromoted && !r.Is(status.Managed) && r.s.c.IsRunByQuorate() {
 		return r.Role
@@ -117,7 +118,8 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 		if already {
 			r.cancelForRole(n, op)
 		} else if s.c.IsRunByQuorate() {
-			// The operation would fail, so no ordering may start it again.
+			// The operation is configured for another role and would fail. Mark it as unrunnable, so
+			// that no ordering can start it again.
 			for _, old := range r.findExact(op.key, n) {
 				if old.task != taskCancel {
 					old.clear(runnable)

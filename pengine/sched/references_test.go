@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/pengine/internal/terse"
 )
 
-func TestTicketAppliesToEveryMemberOfATagOrTemplate(t *testing.T) {
+func TestTicketAppliesToEveryMemberOfTagOrTemplate(t *testing.T) {
 	const (
 		resources = "template base\nclone c\n  group g\n    primitive p template=base\nprimitive q template=base\n"
 		tag       = `xml configuration <tags><tag id="site"><obj_ref id="g"/><obj_ref id="q"/></tag></tags>` + "\n"
@@ -32,7 +32,7 @@ func TestTicketAppliesToEveryMemberOfATagOrTemplate(t *testing.T) {
 	}
 }
 
-func TestOrderThatNamesAResourceInsideACloneHoldsWithoutAHistory(t *testing.T) {
+func TestOrderingOnClonedResourceAppliesWithoutHistory(t *testing.T) {
 	const clone = "clone c meta.target-role=Stopped\n  group g\n    primitive p\n"
 	for name, config := range map[string]string{
 		"member":           clone + "order o p app",
@@ -51,7 +51,7 @@ func TestOrderThatNamesAResourceInsideACloneHoldsWithoutAHistory(t *testing.T) {
 	}
 }
 
-func TestConstraintsBetweenMembersOfAClonedGroupDoNotBlockIt(t *testing.T) {
+func TestClonedGroupStartsDespiteConstraintsBetweenMembers(t *testing.T) {
 	root := settledStack(t, "clone c\n  group g\n    primitive p op.monitor=10s\n    primitive q\norder o p q\ncolocation with q p INFINITY")
 	if steps := runnableSteps(afterResults(t, root, "p_monitor_10000@n1=1").Result.Graph); !hasStep(steps, "start q on n1") {
 		t.Errorf("the instance on n1 is not recovered: %q", steps)

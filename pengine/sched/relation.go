@@ -43,9 +43,9 @@ const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFi
 
 func (r relation) is(o relation) bool { return r&o == o }
 
-// strengthens reports whether r is a mandatory order that demands more than the existing relation.
-// The implicit orderings of a group's members lack relOrdered and are ignored: in an unordered
-// group, they would make the restart of one member restart all others.
+// strengthens reports whether r is a mandatory ordering that is stricter than the existing relation. It
+// returns false for the implicit orderings of group members, which lack relOrdered. If those counted,
+// restarting one member of an unordered group would restart all the others.
 func (r relation) strengthens(existing relation) bool {
 	return r.is(relOrdered) && !existing.is(r&relMandatory)
 }
@@ -169,9 +169,10 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 }
 
-// hasNothingToEnd reports whether a task is a stop or demotion that the resource does not need. An ordering
-// then gets no placeholder for it. A placeholder is unrunnable, so one for the demotion of a group's member
-// would keep everything from waiting for the demotions of the other members.
+// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a resource
+// that is not promoted. An ordering must not create a placeholder action for such a task. Placeholders
+// are unrunnable. A placeholder for one group member's demotion would therefore cancel the orderings
+// that wait for the other members' demotions.
 func (r *rsc) hasNothingToEnd(task string) bool {
 	role := r.State(true)
 	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {

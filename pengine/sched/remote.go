@@ -46,9 +46,10 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// freezePlacement keeps a partition without quorum from moving resources under no-quorum-policy=freeze.
-// The controller refuses the start, because the other partition would not learn of it, so the move would
-// only stop the resource. If fencing is disabled, that applies only to remote and guest nodes.
+// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while
+// the partition has no quorum. A move would only stop the resource: the controller would refuse the
+// start, because the other partition could not learn of it. If fencing is disabled, only moves to
+// remote and guest nodes are prevented.
 func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return
@@ -115,9 +116,9 @@ func (s *scheduler) orderRemoteConnections() {
 		if conn.migrateFrom != nil {
 			order(conn.migrateFrom, a, relOrdered)
 		}
-		// The resource is moving to the remote node, so stop it on other nodes only after the
-		// connection has started. Do not add this ordering if the resource is already active on the
-		// remote node. In that case, a moving connection itself waits for the resource to stop.
+		// The resource is moving to the remote node. Delay its stop on the old node until the
+		// connection has started. Skip this if the resource is already active on the remote node: a
+		// moving connection would then wait for the stop, which would create a cycle.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -139,12 +140,12 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
-// connectBeforeUnfencing delays the unfencing of a remote node until the node's connection has
-// started. A successful start shows that unfencing is safe, because the start fails if resources
-// are still running on the fenced node.
+// connectBeforeUnfencing delays the unfencing of a remote node until the node's connection has started.
+// The connection fails to start if resources are still running on the fenced node, so a successful
+// start proves that unfencing is safe.
 //
-// Pacemaker does not add this ordering. For compatibility, the ordering is omitted for a CIB that
-// comes from Pacemaker.
+// Pacemaker does not add this ordering. For compatibility, the ordering is omitted for a CIB that comes
+// from Pacemaker.
 func (s *scheduler) connectBeforeUnfencing() {
 	for _, n := range s.nodes {
 		if !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 {

@@ -15,7 +15,7 @@ location l p far 100
 ran far p start
 `
 
-func TestShutdownLockDoesNotHideTheConnectionOfALaterNode(t *testing.T) {
+func TestShutdownLockDoesNotHideConnectionOnNodeListedLast(t *testing.T) {
 	const (
 		text       = remoteBeforeItsHolder + "primitive far ocf:pacemaker:remote"
 		connection = "\nran n3 far start\n"

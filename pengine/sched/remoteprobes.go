@@ -34,10 +34,10 @@ func (s *scheduler) canProbeAtOnce(n *node) bool {
 	return holder.Online && !holder.Unclean && !holder.Pending && s.c.IsRunByQuorate()
 }
 
-// mayHideResources reports whether a remote node that lost its connection may run resources that its
-// history does not show, for example because a refresh had just erased them. Such a node is treated like
-// one with active resources: it is probed once it is connected again, or fenced if it cannot be connected.
-// Without fencing, the node counts as down as soon as its connection has failed.
+// mayHideResources reports whether a disconnected remote node may be running resources that are missing
+// from its history. That can happen if a refresh erased the history just before the connection was
+// lost. Such a node is probed when it reconnects, or fenced if it cannot reconnect. If fencing is
+// disabled, the node counts as down as soon as its connection has failed.
 func (s *scheduler) mayHideResources(n *node) bool {
 	if !n.RemoteInUse || n.Online && !isStranded(n) || n.Unclean {
 		return false
@@ -48,14 +48,16 @@ func (s *scheduler) mayHideResources(n *node) bool {
 	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
-// isStranded reports whether a remote node's connection is unmanaged and its holder is lost. The node is
-// shown as online until the holder has been fenced, but nothing can reach it.
+// isStranded reports whether a remote node is unreachable because its connection is unmanaged and the
+// cluster node that hosts the connection is lost. The remote node still appears online until that
+// cluster node has been fenced.
 func isStranded(n *node) bool {
 	works := func(holder *node) bool { return holder.Online && !holder.Unclean }
 	return !n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, works)
 }
 
-// mayBeActiveOn reports whether the history of a remote node leaves open that a part of r runs there.
+// mayBeActiveOn reports whether any part of r might be running on a remote node. That is the case if
+// the part can be probed there and the node's history does not show it as stopped.
 func (r *rsc) mayBeActiveOn(n *node) bool {
 	switch {
 	case r.isExcludedFromRemote(n):
@@ -76,8 +78,8 @@ func (s *scheduler) isUnreachable(n *node) bool {
 	return s.c.Options.FencingEnabled && n.Maintenance && s.mayHideResources(n)
 }
 
-// blockHiddenResources keeps the resources that may be running on a disconnected remote node in
-// maintenance from becoming active elsewhere.
+// blockHiddenResources handles a remote node that is disconnected and in maintenance. If a resource may
+// be running there, its starts and promotions on other nodes are blocked.
 func (s *scheduler) blockHiddenResources(n *node) {
 	if !s.isUnreachable(n) {
 		return

@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A remote or guest node that was removed from the configuration is known only from the history of its
-// connection. Likewise, only the history of a removed container shows how to fence its guest. If
-// either history were deleted too early, the next transition would ignore the node and start its
-// resources elsewhere.
+// This file handles remote and guest nodes that were removed from the configuration. The scheduler
+// knows of such a node only through the operation history of its connection. It also needs the history
+// of a removed container to fence that container's guest. If either history were deleted too early, the
+// next transition would ignore the node and start its resources elsewhere.
 //
 // Pacemaker deletes these histories as soon as the connection or container has stopped. For
-// compatibility, so does the scheduler for a CIB that comes from Pacemaker.
+// compatibility, the scheduler does the same for a CIB that comes from Pacemaker.
 
-// keepRemovedNodesKnown delays the deletion of a removed node's connection and container from the
-// history until nothing can run on that node.
+// keepRemovedNodesKnown keeps the operation history of a removed node's connection and container. The
+// deletion of that history is delayed until no resource can still be running on the node.
 func (s *scheduler) keepRemovedNodesKnown() {
 	for _, n := range s.nodes {
 		if n.Connection == nil || !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
@@ -62,8 +62,9 @@ func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 	return steps, !slices.ContainsFunc(steps, func(a *action) bool { return !a.belongsInGraph() })
 }
 
-// isLostRemovedGuest reports whether a guest node that was removed from the configuration cannot be
-// reached, and may run resources that its history does not show. Only its fencing can end them.
+// isLostRemovedGuest reports whether n is an unreachable guest node that was removed from the
+// configuration but may still run resources that are missing from its history. Fencing the guest is the
+// only way to stop those resources.
 func (s *scheduler) isLostRemovedGuest(n *node) bool {
 	if !n.IsGuest() || n.Online || !n.Connection.Is(status.Removed) || !s.c.WasInUse(n) {
 		return false
@@ -73,8 +74,9 @@ func (s *scheduler) isLostRemovedGuest(n *node) bool {
 	return mayRun && slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
-// awaitRemovedReplicas makes the promotions in a bundle wait for the containers of its removed replicas.
-// Such a replica is not probed, so its instance may be promoted without a history that says so.
+// awaitRemovedReplicas delays the promotions in a bundle until the containers of its removed replicas
+// have stopped. A removed replica is not probed, so its instance could be promoted without the
+// scheduler's knowledge.
 func (s *scheduler) awaitRemovedReplicas() {
 	for _, n := range s.nodes {
 		if !n.IsGuest() || !n.Connection.Launcher.Is(status.Removed) || !s.c.WasInUse(n) {
@@ -98,8 +100,10 @@ func (s *scheduler) awaitRemovedReplicas() {
 	}
 }
 
-// banFutureContainers keeps a container off remote and guest nodes while the name of its guest still belongs
-// to a removed node. It would have to leave them as soon as it has its guest.
+// banFutureContainers bans a resource from remote and guest nodes if it is about to become the
+// container of a guest node. That change is postponed while a removed node still uses the guest's name.
+// Without the ban, the resource might start on such a node and have to move once the change takes
+// effect.
 func (s *scheduler) banFutureContainers() {
 	for _, id := range s.c.Postponed {
 		if r := s.of[s.c.FindResource(id, status.MatchExact)]; r != nil && r.Variant == status.Primitive {
@@ -108,8 +112,8 @@ func (s *scheduler) banFutureContainers() {
 	}
 }
 
-// replanPostponedChanges asks for another plan after each stop or fencing that may let a postponed change
-// take effect.
+// replanPostponedChanges requests another scheduler run after each stop or fencing action if a
+// configuration change has been postponed. Any of these actions may allow the change to take effect.
 func (s *scheduler) replanPostponedChanges() {
 	if len(s.c.Postponed) == 0 {
 		return

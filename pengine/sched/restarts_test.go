@@ -56,7 +56,7 @@ func TestPartlyPromotedGroupIsDemotedBeforeAnotherIsPromoted(t *testing.T) {
 	}
 }
 
-func TestInstanceThatAnOrderRestartsIsPromotedAgain(t *testing.T) {
+func TestInstanceIsPromotedAgainAfterOrderingRestartsIt(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"clone":        {"clone c meta.promotable=true\n  " + monitoredDB, "n1"},
 		"notified":     {"clone c meta.promotable=true meta.notify=true\n  " + monitoredDB, "n1"},
@@ -91,7 +91,7 @@ func TestUnmanagedInstanceIsMonitoredInItsPresentRole(t *testing.T) {
 	}
 }
 
-func TestAsymmetricalOrderAppliesToTheRestartOfABundlePrimitive(t *testing.T) {
+func TestAsymmetricalOrderingAppliesToRestartInsideBundle(t *testing.T) {
 	root := settledStack(t, "bundle b"+twoReplicas+"\n  "+monitoredDB+"\nprimitive disk\norder o disk b symmetrical=false")
 	banFrom(root, "disk", "n1", "n2")
 	_, root = runTransition(t, root)
@@ -139,7 +139,7 @@ func TestReplicaThatMovesIsNotMonitoredInItsFormerRole(t *testing.T) {
 	}
 }
 
-func TestMembersAreDemotedInOrderAroundAStoppedOne(t *testing.T) {
+func TestGroupIsDemotedInOrderDespiteStoppedMember(t *testing.T) {
 	root := settledStack(t, "clone c meta.promotable=true\n  group g\n    primitive drbd\n    primitive mid\n    primitive db")
 	setValue(root, "status-2-master-drbd", "1000")
 	g := afterResults(t, root, "mid_demote_0@n1=0", "mid_stop_0@n1=0").Result.Graph

@@ -52,7 +52,8 @@ func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
 	futile, stranded, withheld := futileActions{}, strandedTasks{}, withheldActions{}
-	// The loop ends because each round names other nodes, resources or actions.
+	// The loop ends because it repeats only after it finds a new node, resource or action that needs
+	// special handling.
 	for {
 		s, err := runStages(in, set, noMigration, futile, stranded, withheld)
 		if err != nil {

@@ -59,7 +59,7 @@ const dualPrimary = `clone drbd-clone meta.promotable=true meta.promoted-max=2 m
   primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
 `
 
-func TestDependentStopsWhenAnOrderRestartsOneOfTwoPromotedInstances(t *testing.T) {
+func TestDependentStopsWhenOneOfTwoPromotedInstancesRestarts(t *testing.T) {
 	for name, dependent := range map[string]string{
 		"primitive": "primitive top\nlocation l top n1 10\n",
 		"clone":     "clone top meta.interleave=true\n  primitive fs\n",
@@ -95,7 +95,7 @@ colocation c2 fs-clone drbd-clone INFINITY with-rsc-role=Promoted`)
 	}
 }
 
-func TestPromotionsOrderedAfterEachOtherFailOver(t *testing.T) {
+func TestClonesWithOrderedPromotionsCanFailOver(t *testing.T) {
 	root := settledStack(t, `clone drbd-clone meta.promotable=true meta.interleave=true meta.migration-threshold=1
   primitive drbd op.monitor=10s op.monitor=11s,role=Promoted
 clone db-clone meta.promotable=true meta.interleave=true
@@ -135,7 +135,7 @@ func interruptAfter(t *testing.T, root *etree.Element, key string) *etree.Elemen
 	return nil
 }
 
-func TestInterruptedMigrationOfGroupMemberOnPromotedStorageContinues(t *testing.T) {
+func TestInterruptedMigrationResumesForGroupOnPromotedStorage(t *testing.T) {
 	root := settledStack(t, dualPrimary+`group g
   primitive vm meta.allow-migrate=true
   primitive mail

@@ -11,10 +11,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A required action can fail to run in two ways. It is left out of the graph if it is unrunnable. That is also
-// the normal result of the configuration, for example of a disabled prerequisite, so it draws a warning only if
-// the cause is a fault or an unmanaged resource. Or it is in the graph, but waits for an action that is not, or
-// for itself. That always draws a warning.
+// This file warns about required actions that will not run. There are two cases:
+//   - The action is unrunnable and is left out of the graph. This is often intended, for example if a
+//     prerequisite is disabled. It causes a warning only if the reason is a fault or an unmanaged
+//     resource.
+//   - The action is in the graph, but waits for a missing action or is part of a cycle. This always
+//     causes a warning.
 
 // maxNamedActions limits the number of actions that one warning names.
 const maxNamedActions = 5
@@ -49,7 +51,8 @@ func (s *scheduler) warnAboutStalledActions() {
 	}
 }
 
-// changesService reports whether an action is required, and changes the state of a managed primitive or a node.
+// changesService reports whether the action is a required start, stop, promotion or demotion of a
+// managed primitive, or a required fencing or shutdown of a node.
 func (a *action) changesService() bool {
 	if a.is(optional) || a.node == nil {
 		return false
@@ -116,7 +119,7 @@ func (f causeFinder) causeOf(a *action) string {
 	}
 	var cause string
 	if f.waiting[a] {
-		f.causes[a] = "the orders form a cycle through the " + a.describe() // used if the search returns here
+		f.causes[a] = "the orders form a cycle through the " + a.describe() // reported if the search loops back to a
 		cause = f.causeOfWait(a)
 	} else {
 		f.causes[a] = ""
@@ -150,8 +153,10 @@ func (f causeFinder) causeOfOmission(a *action) string {
 	return ""
 }
 
-// ownObstacle reports whether an action is kept out of the graph by the state of its own resource or node. The
-// cause is empty if that state is configured or temporary, or is the loss of quorum, which the status shows anyway.
+// ownObstacle checks whether the state of the action's own resource or node keeps the action out of the
+// graph. If so, found is true, and cause describes that state. The cause is empty if the state deserves
+// no warning: it is intended or temporary, or it is a loss of quorum, which the cluster status already
+// shows.
 func (a *action) ownObstacle() (cause string, found bool) {
 	r, n := a.rsc, a.node
 	if !r.isVariant(status.Primitive) {
@@ -175,7 +180,8 @@ func (s *scheduler) isFencedInGraph(n *node) bool {
 	return f != nil && f.is(inGraph)
 }
 
-// hasFailedEverywhere reports whether an enabled resource that has failed is left without any running instance.
+// hasFailedEverywhere reports whether a resource has failed and has no instance left to run. The result
+// is false for a disabled resource.
 func (r *rsc) hasFailedEverywhere() bool {
 	if r.Disabled() || r.top().isVariant(status.Clone) && len(r.top().assignedNodes()) > 0 {
 		return false

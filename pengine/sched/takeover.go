@@ -5,12 +5,14 @@ package sched
 
 import "slices"
 
-// awaitRemotePrerequisites makes starts and promotions wait for the connection to each remote node that
-// seems to run one of their prerequisites. The former holder of that connection may have stopped or demoted
-// the prerequisite while it was cut off. The new connection brings the node's history up to date, and any
-// change in that history aborts the transition.
+// awaitRemotePrerequisites delays a start or promotion if one of its prerequisites appears to run on a
+// remote node that is being reconnected. The action waits for the new connection, because the node's
+// history may be out of date. The cluster node that hosted the old connection may have stopped or
+// demoted the prerequisite while it was isolated. Reconnecting updates the history, and any change
+// aborts the transition.
 //
-// Pacemaker does not wait. For compatibility, the orderings are omitted for a CIB that comes from Pacemaker.
+// Pacemaker does not wait. For compatibility, the orderings are omitted for a CIB that comes from
+// Pacemaker.
 func (s *scheduler) awaitRemotePrerequisites() {
 	connects := s.connectionStartsByResource()
 	if len(connects) == 0 || !s.c.IsRunByQuorate() {

@@ -129,7 +129,8 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	}
 }
 
-// banForTicket bans a primitive from all nodes. In a Quorate cluster, the ban holds in a bundle's container too.
+// banForTicket bans a primitive from all nodes because it lacks a ticket. In a Quorate cluster, the
+// primitive is also kept from running inside a bundle's container.
 func (r *rsc) banForTicket(why *Cause) {
 	r.adjustScore(nil, -infinity, why)
 	if r.s.c.IsRunByQuorate() {

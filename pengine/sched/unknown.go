@@ -61,10 +61,10 @@ func (s *scheduler) awaitRelatedProbes() {
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// appendProbesWithoutInputs collects the probes that can run immediately, because they have no
-// inputs. It searches an action and all of its predecessors. For a probe on a remote node, the
-// search therefore finds the probes of that node's connection resource. Waiting for the collected
-// probes cannot create a cycle, and an unreachable remote node cannot prolong the wait.
+// appendProbesWithoutInputs searches an action and all of its predecessors for probes that have no
+// inputs, and appends those probes to the list. Such probes can run immediately, so waiting for them
+// cannot create a cycle. For a probe on a remote node, the search finds the probes of the node's
+// connection resource instead. An unreachable remote node therefore cannot prolong the wait.
 func (s *scheduler) appendProbesWithoutInputs(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list

@@ -9,11 +9,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps mandatory orders with resources on a remote or guest node that cannot be reached. Such a
-// resource runs on until the node has been fenced.
+// This file enforces mandatory orderings that involve a resource on an unreachable remote or guest
+// node. Such a resource keeps running until the node has been fenced, so other actions have to wait for
+// the fencing.
 //
-// Pacemaker does not wait in these cases. For compatibility, the orderings in this file are omitted for a
-// CIB that comes from Pacemaker.
+// Pacemaker does not wait in these cases. For compatibility, the orderings in this file are omitted for
+// a CIB that comes from Pacemaker.
 
 // fencingOf returns the action that fences a node, or nil if there is none.
 func (s *scheduler) fencingOf(n *node) *action {
@@ -25,9 +26,10 @@ func (s *scheduler) fencingOf(n *node) *action {
 	return nil
 }
 
-// awaitFencingOfPromotedReplicas makes everything that is ordered after a bundle's demotion wait for the
-// fencing of its promoted replicas. The implied demotion cannot wait itself, because the stop of the
-// container, which is the fencing, comes after it.
+// awaitFencingOfPromotedReplicas handles promoted bundle replicas that are being fenced. Every action
+// that is ordered after the bundle's demotion must also wait for the fencing. Making the demotion
+// itself wait would create a cycle: a replica is fenced by stopping its container, and that stop
+// follows the demotion.
 func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	for _, demotion := range s.actions {
 		if demotion.task != taskDemote || !demotion.is(pseudo) || !demotion.node.IsGuest() || !demotion.rsc.InBundle() {
@@ -50,9 +52,10 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	}
 }
 
-// awaitHiddenDependents delays the stops and demotions of what an unprobed resource depends on, if that
-// resource may be running on a disconnected node. They wait until the node has been probed or fenced.
-// So does the resource itself if its guest goes down without being probed.
+// awaitHiddenDependents protects an unprobed resource that may be running on a disconnected node. The
+// resource's prerequisites are not stopped or demoted until the node has been probed or fenced. If the
+// node is a guest that goes down unprobed, the resource's starts and promotions elsewhere also wait
+// until the guest is down.
 func (s *scheduler) awaitHiddenDependents() {
 	var needs requirements
 	for _, n := range s.nodes {
@@ -82,8 +85,9 @@ func (s *scheduler) awaitHiddenDependents() {
 	}
 }
 
-// proofsOfStateOn returns the actions in the graph that end the doubt whether a primitive runs on a remote
-// or guest node. It returns nil if there is no doubt, or no such action.
+// proofsOfStateOn returns the actions in the graph that will establish whether a primitive is running
+// on a remote or guest node. Examples are a probe and the fencing of the node. It returns nil if the
+// state is already known or if the graph has no such action.
 func (r *rsc) proofsOfStateOn(n *node) []*action {
 	if r.knownOn(n) || !r.mayBeActiveOn(n) {
 		return nil
@@ -120,8 +124,9 @@ func (r *rsc) probeOn(n *node) *action {
 	return nil
 }
 
-// actionsEnding returns the actions in the graph after which a container is known to be down: its stops,
-// the fencing of its lost hosts, and its probes if it is not known to be active.
+// actionsEnding returns the actions in the graph that must complete before a container is known to be
+// down. These are the container's stops and the fencing of its lost hosts. If the container is not
+// known to be active, they also include its probes.
 func (r *rsc) actionsEnding() []*action {
 	steps, _ := r.actionsProvingStopped()
 	for _, stop := range r.interruptions() {
@@ -143,7 +148,8 @@ func (r *rsc) stopsOfPrerequisites(prerequisites []*rsc) (actions []*action) {
 	return actions
 }
 
-// holdUntil orders some actions after the first one, except for those that it waits for.
+// holdUntil makes each of the given actions wait for the action "first". It skips an action if that
+// would create a cycle.
 func (s *scheduler) holdUntil(first *action, actions []*action) {
 	for _, a := range actions {
 		if !a.is(pseudo) && a.belongsInGraph() && !s.dependsOn(first, a, map[*action]bool{}) {

@@ -125,7 +125,7 @@ func TestPrerequisiteOfUnprobedResourceWaitsForAnUnreachableNode(t *testing.T) {
 	}
 }
 
-func TestUnprobedResourceWaitsForARemovedGuest(t *testing.T) {
+func TestUnprobedResourceWaitsForRemovedGuest(t *testing.T) {
 	const failed = runningGuest + "ran n1 g monitor interval=30s rc=1\n"
 	t.Run("the container is removed", func(t *testing.T) {
 		scheduleOnTwoNodes(t, "", promotableClone+"ran n2 p start\n"+failed).checkOrder(t, "vm_stop_0@n1", "p_promote_0@n2")
@@ -150,7 +150,7 @@ func TestPromotedInstanceOnRemovedGuestInMaintenanceKeepsItsRole(t *testing.T) {
 	scheduleOnTwoNodes(t, maintenance, oneReplica+runningReplicas+"ran b-1 p promote").checkAbsent(t, "p_promote")
 }
 
-func TestDisconnectedGuestOnAHostInMaintenanceKeepsItsResources(t *testing.T) {
+func TestDisconnectedGuestKeepsResourcesDuringHostMaintenance(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "attr.maintenance=true", `primitive vm meta.remote-node=g
 primitive p
 primitive app

@@ -9,13 +9,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An ordering after an action that cannot run is usually ignored, and whether a probe or demotion on a remote
-// or guest node can run is known only at the end of a round. This file checks the finished graph for actions
-// that rely on such a missing one. The next round withholds them.
+// This file blocks actions that are unsafe because a probe or demotion on a remote or guest node cannot
+// run. Orderings alone do not block them, because an ordering after an unrunnable action is usually
+// ignored. Whether the probe or demotion can run is known only once the graph is finished. The finished
+// graph is therefore checked, and the scheduler runs again without the unsafe actions.
 //
-// Pacemaker runs those actions. For compatibility, so does the scheduler for a CIB that comes from Pacemaker.
+// Pacemaker runs those actions. For compatibility, they are not blocked for a CIB that comes from
+// Pacemaker.
 
-// withheldActions maps the actions that must not run to the warning that says why.
+// withheldActions maps each action that must not run to a warning that explains the reason.
 type withheldActions map[placedKey]string
 
 // A placedKey identifies an action across the rounds of scheduling.
@@ -23,8 +25,9 @@ type placedKey struct{ key, node string }
 
 func (a *action) placedKey() placedKey { return placedKey{a.key, a.node.Name} }
 
-// withholdActions makes the actions unrunnable that an earlier round has withheld. It asks for
-// another plan after each action that may bring a node within reach, or end it.
+// withholdActions marks actions as unrunnable if an earlier scheduling round found them to be unsafe.
+// It also requests another scheduler run after each action that connects or fences a node, because the
+// withheld actions may then be safe.
 func (s *scheduler) withholdActions() {
 	if len(s.withheld) == 0 {
 		return
@@ -77,8 +80,8 @@ func (s *scheduler) withhold(actions []*action, warning string) {
 	}
 }
 
-// withholdSurplusPromotions withholds the promotions of a clone that would take over the role from an
-// instance on a remote or guest node, if the graph does not demote that instance.
+// withholdSurplusPromotions blocks a clone's new promotions if an instance on a remote or guest node
+// has to be demoted but that demotion is missing from the graph.
 func (s *scheduler) withholdSurplusPromotions() {
 	for _, demotion := range s.actions {
 		n := demotion.node
@@ -95,7 +98,8 @@ func (s *scheduler) withholdSurplusPromotions() {
 	}
 }
 
-// promotionsOfClone returns the promotions of the instances of r's clone that are not promoted yet.
+// promotionsOfClone returns the promote actions in r's clone. It skips instances that are already
+// promoted.
 func (r *rsc) promotionsOfClone() (promotions []*action) {
 	for _, k := range r.top().primitives() {
 		if k.Role != status.RolePromoted {
@@ -119,8 +123,9 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 	return s.c.Options.StartupFencing && n.HistoryLost(s.c)
 }
 
-// hiddenOn returns the primitives that must not become active elsewhere while node n is unprobed. That
-// leaves out what the connection needs, because the node would otherwise never be reached.
+// hiddenOn returns the primitives that may be running on the unprobed node n, and so must not become
+// active elsewhere. It omits the prerequisites of the node's connection, because blocking them would
+// keep the node unreachable forever.
 func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	if n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 {
 		return nil // see awaitUnknownGuests
@@ -139,7 +144,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	return hidden
 }
 
-// conflictsOfHidden returns the actions that would exceed the limits of r if it ran on an unprobed node.
+// conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
+// then start or promote one instance too many.
 func (r *rsc) conflictsOfHidden() []*action {
 	if top := r.top(); top.isAnonymousClone() && (r.InBundle() || top.CloneMax >= len(r.s.nodes)) {
 		return r.promotionsOfClone() // one instance on each node is allowed
@@ -147,8 +153,10 @@ func (r *rsc) conflictsOfHidden() []*action {
 	return r.activations()
 }
 
-// withholdWhileHiddenOn withholds the actions that are unsafe if r runs on node n. The prerequisites of r
-// still stop without quorum, and if the node is unmanaged, as they would if r were known to run there.
+// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. These
+// normally include the stops of r's prerequisites. Those stops are allowed if the cluster has no
+// quorum, or if r or the node is unmanaged, because they would also run if r were known to be active
+// there.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s := r.s
 	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"

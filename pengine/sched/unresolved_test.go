@@ -19,7 +19,7 @@ const (
 
 var remoteWithHistory = strings.Replace(runningRemote, `<lrm id="far"/>`, `<lrm id="far"><lrm_resources/></lrm>`, 1)
 
-func TestPromotionWaitsForADemotionBehindABlockedConnection(t *testing.T) {
+func TestPromotionWaitsForRemoteDemotionWhenConnectionIsBlocked(t *testing.T) {
 	text := blockedConnection + remoteWithHistory + promotableClone + "ran n2 p start\nran far p promote"
 	scheduleOnTwoNodes(t, "lost", text).checkAbsent(t, "p_promote")
 }
@@ -40,7 +40,7 @@ func TestUnprobedResourceIsBlockedWhileItsNodeIsOutOfReach(t *testing.T) {
 	}
 }
 
-func TestUnprobedResourceWaitsForAContainerThatCannotRestart(t *testing.T) {
+func TestUnprobedResourceWaitsWhenContainerCannotRestart(t *testing.T) {
 	const text = "primitive vpn meta.target-role=Stopped\nprimitive vm meta.remote-node=g\norder ov vpn vm\n" + failedGuest
 	scheduleOnTwoNodes(t, "", text+preferringN2).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
 }
@@ -65,7 +65,7 @@ func TestBlockedConnectionLeavesOtherResourcesAlone(t *testing.T) {
 	}
 }
 
-func TestBundleWithoutAPrimitiveWaitsForTheGuestInWhichItMayRun(t *testing.T) {
+func TestContainerOnlyBundleWaitsForGuestThatMayHostIt(t *testing.T) {
 	const text = "bundle b podman.image=i\nlocation l b n2 100\n" + failedGuest + "primitive vm meta.remote-node=g "
 	scheduleOnTwoNodes(t, "", text+"meta.target-role=Stopped").checkOrder(t, "vm_stop_0@n1", "b-podman-0_start_0@n2")
 	scheduleOnTwoNodes(t, "", text+"meta.is-managed=false\nran n1 g stop").checkAbsent(t, "b-podman-0_start")
@@ -83,7 +83,7 @@ func TestGuestIsDownOnlyWhenItsLostHostsAreFenced(t *testing.T) {
 	})
 }
 
-func TestPrerequisiteOfAHiddenResourceKeepsRunning(t *testing.T) {
+func TestPrerequisiteOfPossiblyActiveResourceKeepsRunning(t *testing.T) {
 	const text = stoppingBase + "clone c meta.clone-max=1\n  primitive p\nlocation l c n2 100\norder o base c\n"
 	t.Run("the status of a remote node is lost", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", text+"primitive far ocf:pacemaker:remote\nlocation lf far n1 100\n"+knownRemote)

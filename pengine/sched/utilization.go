@@ -84,9 +84,9 @@ func contains(list []*rsc, r *rsc) bool {
 
 // banUndersizedNodes bans the resource from nodes with too little capacity.
 //
-// If possible, it keeps only the nodes that have room for the resource and everything colocated
-// with it, and returns nil. If no node has that much room, it keeps the nodes that have room for
-// the resource alone. It then returns the node with the most free capacity.
+// If some node has room for the resource and everything colocated with it, all nodes without that much
+// room are banned, and the result is nil. Otherwise, only the nodes without room for the resource alone
+// are banned, and the result is the node with the most free capacity.
 func (r *rsc) banUndersizedNodes() *node {
 	s := r.s
 	if s.c.Options.Placement == "default" {

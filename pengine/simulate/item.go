@@ -20,8 +20,8 @@ type settingChange struct{ name, value string }
 
 func (s settingChange) Text() string { return "Setting " + s.name + ": " + s.value }
 
-// XML exists only to implement [Item]. The XML output does not use it, and writes each setting as
-// an attribute of the enclosing list element.
+// The XML method exists only to implement [Item] and is not used. The XML output writes each setting as
+// an attribute of the enclosing list element instead.
 func (s settingChange) XML() *etree.Element { return document.New("setting", s.name, s.value) }
 
 // nodeChange reports that a node is brought up, taken down or failed.

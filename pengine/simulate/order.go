@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An utilizationOrder sorts utilization attributes in the same way as Pacemaker's
-// crm_simulate, which prints them in the iteration order of a hash table. Programs parse that
-// output, so the order matters.
+// A utilizationOrder sorts utilization attributes into the order in which Pacemaker's crm_simulate
+// prints them, which is the iteration order of a hash table. The order matters because programs parse
+// that output.
 type utilizationOrder map[string]int // position of each name's first occurrence in the CIB
 
 // newUtilizationOrder records the order in which utilization attributes first occur in a CIB.

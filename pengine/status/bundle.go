@@ -92,9 +92,10 @@ func (b *Bundle) activeNode(r *Resource) (node *Node, all, clean int) {
 	return node, all, clean
 }
 
-// instanceOn returns the clone instance that gets the operation history of node n. If n is not the
-// guest node of a replica, for example because that replica was removed, the result is a new
-// instance that is marked as removed. It belongs to the clone, so the clone's orderings apply to it.
+// instanceOn returns the bundle's clone instance for the guest node n, so that the node's operation
+// history can be applied to it. If no replica has that node, for example because the replica was
+// removed, it creates an instance that is marked as removed. The new instance belongs to the clone, so
+// the clone's orderings apply to it.
 func (b *Bundle) instanceOn(n *Node) *Resource {
 	for _, rep := range b.Replicas {
 		if rep.Node == n {
@@ -200,7 +201,7 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 	if former := s.formerRuntime(); former != "" {
 		c.warnf("bundle %s has to stop its %s containers before it can use %s", r.ID, former, r.Bundle.Agent)
 		r.Bundle.Agent, c.Postponed = former, append(c.Postponed, r.ID)
-		defer r.disable() // its parts do not exist yet
+		defer r.disable() // deferred because the bundle's parts are created below
 	}
 	r.Bundle.Image = document.Get(s.launch, "image")
 	s.network = document.Child(r.XML, "network")

@@ -31,8 +31,9 @@ type Cluster struct {
 	Quorate         bool
 	HaveFencing     bool // a fence device or a watchdog is configured
 	HaveRemoteNodes bool
-	// Postponed lists the containers and bundles whose new configuration takes effect only after a
-	// former guest or remote node has been emptied or fenced.
+	// The Postponed field lists the containers and bundles whose configuration change cannot take
+	// effect yet. The change waits until the guest or remote node of the old configuration has stopped
+	// its resources or has been fenced.
 	Postponed       []string
 	EnableUnfencing bool
 	Sanitized       bool // private parameters were removed, so compare secure digests
@@ -99,9 +100,9 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay is set on a fencing intent if priority-fencing-delay applies.
-	// AfterRemoteFencing is set on an intent that clears the fail count of a remote connection
-	// resource, if the clearing must wait until the remote node has been fenced.
+	// PriorityDelay is set on a fencing intent if priority-fencing-delay applies. AfterRemoteFencing is
+	// set on an intent to clear a remote connection's fail count. It delays the clearing until the
+	// remote node has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
 	// Managed is true if the resource was managed when the intent was recorded. Unpacking may mark
 	// the resource as unmanaged later, if the resource turns out to run on a node in maintenance
@@ -144,9 +145,9 @@ type Settings struct {
 	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
-	// NoReconnect names the remote and guest nodes that count as lost while they are disconnected,
-	// even if the cluster could reconnect to them. The names are separated by spaces, because a
-	// slice would make Settings incomparable.
+	// NoReconnect lists remote and guest nodes that the cluster must treat as lost if they are
+	// disconnected, instead of reconnecting to them. It is a space-separated string rather than a
+	// slice, so that Settings values can be compared with ==.
 	NoReconnect string
 }
 

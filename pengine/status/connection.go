@@ -18,19 +18,20 @@ import (
 const (
 	// AddressAttr, on node_state, holds the [ConnectionAddress] of the machine that the node's history describes.
 	AddressAttr = "address"
-	// ReleasedByAttr names the node whose maintenance let the remote daemon shut down without stopping its
-	// resources. That is the holder of the connection, or the remote or guest node itself. Like
-	// [CleanDisconnectAttr], the attribute belongs to the lrm element.
+	// ReleasedByAttr is set if the remote daemon shut down without stopping its resources because a
+	// node was in maintenance. It names that node, which is either the host of the connection or the
+	// remote or guest node itself. Like [CleanDisconnectAttr], it is an attribute of the lrm element.
 	ReleasedByAttr = "released_by"
 )
 
-// ConnectionAddress returns the host and port to which the parameters of a node's connection lead.
+// ConnectionAddress returns the host and port of a remote or guest node, given the parameters of its
+// connection resource.
 func ConnectionAddress(node string, params map[string]string) string {
 	return cmp.Or(params["addr"], params["server"], node) + " " + cmp.Or(params["port"], "3121")
 }
 
-// IsReaddressed reports whether the working connection to a remote or guest node must be restarted
-// with an address that may belong to another machine.
+// IsReaddressed reports whether the configured address of a connected remote or guest node has changed.
+// The connection must then be restarted, and the new address may belong to another machine.
 func (c *Cluster) IsReaddressed(n *Node) bool {
 	conn := n.Connection
 	if conn == nil || !n.Online || !conn.Is(Managed) || conn.Any(Failed|Removed) || conn.InBundle() {
@@ -45,7 +46,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 		if !holder.Online || holder.Unclean || recorded == ConnectionAddress(n.Name, c.Params(conn, holder)) {
 			return false
 		}
-		// An older release does not update the recorded address, so the digest must differ too.
+		// The recorded address may be stale, because older releases do not update it. Confirm the
+		// change by comparing the parameter digests.
 		ops, start, stop := SortedHistory(c.History(holder.Name, conn.ID))
 		if start <= stop {
 			return false
@@ -56,10 +58,12 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 	})
 }
 
-// extendHolderMaintenance keeps a connection unmanaged after the remote daemon has shut down, for as
-// long as the node in [ReleasedByAttr] stays in maintenance. That maintenance is the reason why the
-// resources were left running, so their node must not be fenced for them. An idle remote node needs no
-// such protection, but an idle guest would be restarted if its connection failed to start.
+// extendHolderMaintenance keeps a connection unmanaged if its remote daemon shut down during
+// maintenance and left resources running. This lasts as long as the node named in [ReleasedByAttr]
+// stays in maintenance, and keeps the remote node from being fenced because of those resources.
+//
+// A remote node without active resources does not need this protection. A guest node always does,
+// because it would be restarted if its connection failed to start.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)

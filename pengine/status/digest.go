@@ -48,8 +48,8 @@ func (d *Digest) sum(params map[string]string) string {
 	return own
 }
 
-// Same reports whether a digest from the history and a current digest describe the same parameters.
-// The current digest is the second argument, and must be d.All, d.Restart or d.Secure.
+// Same reports whether a digest recorded in the history matches a current digest. The argument "now" is
+// the current digest, and must be d.All, d.Restart or d.Secure.
 func (d *Digest) Same(recorded, now string) bool {
 	return recorded == now || d.pacemakerDigests[recorded] == now && now != ""
 }
@@ -179,10 +179,9 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 
 // CompareDigest compares the parameters of a history entry with the configured ones.
 //
-// Like Pacemaker, it computes an operation's digests from the first history entry that it sees, and
-// reuses them for later entries of that operation. The lists of excluded parameters in later
-// entries are therefore ignored. If the first entry had no restart digest, the restart digests of
-// later entries are ignored too.
+// Like Pacemaker, it computes an operation's digests only once, for the first history entry that it
+// sees, and caches them. This has two effects on later entries of the same operation. Their lists of
+// excluded parameters are ignored. Their restart digests are also ignored if the first entry had none.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

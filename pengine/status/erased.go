@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/activelist"
 )
 
-// This file handles the resources that were active when a refresh or a restart of the executor erased
-// their history. Such a resource is probed. If it has been removed from the configuration, it cannot be
-// probed, so it counts as active and is stopped.
+// This file handles active resources whose history was erased by a refresh or by a restart of the
+// executor. Such a resource is normally probed again. A resource that has been removed from the
+// configuration cannot be probed, so it is assumed to be active and is stopped.
 
 // unpackActiveList reads a node's list of active resources. Call it before any history is unpacked,
 // because the histories add removed resources to the cluster.
@@ -44,8 +44,9 @@ func (c *Cluster) isConfigured(historyID string) bool {
 	return c.FindResource(StripInstance(historyID), MatchBasename) != nil
 }
 
-// withAssumedHistories returns a node's node_state, or a copy in which the removed resources that were
-// never probed again appear as active. The list of a node that is known to be down is out of date.
+// withAssumedHistories returns the node_state to unpack for a node. If the node has reported removed
+// resources as active and they have not been probed since, the result is a copy in which those
+// resources appear as started. The report is ignored if the node is known to be down.
 func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Element {
 	if len(n.removedUnprobed) == 0 || !n.Online && !n.Unclean || document.At(state, "lrm", "lrm_resources") == nil {
 		return state
@@ -68,9 +69,11 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 	return state
 }
 
-// assumedHistory returns an lrm_resource element that shows a resource as started, or nil if the resource
-// needs no stop. A refresh keeps the history of a working connection, so a guest's connection is shown as
-// failed, and the guest is fenced. The state of a remote node is tracked without its connection.
+// assumedHistory builds an lrm_resource element that shows a resource as started. It returns nil for
+// the connection to a remote node, because that node's state is tracked separately.
+//
+// The connection to a guest node is shown as failed, so that the guest is fenced. A refresh keeps the
+// history of a working connection, so a connection without a history cannot be assumed to work.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

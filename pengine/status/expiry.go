@@ -82,9 +82,10 @@ func (h *entry) waitsForFencing() bool {
 	return n != nil && !n.RemoteFenced && !h.wasClearedBefore()
 }
 
-// wasClearedBefore reports whether this failure of a connection has already expired once: its fail count is
-// gone, and the connection has been recovered since. While a member runs the first release, the DC leaves the
-// entry of an expired failure in the history. That entry must not have the remote node fenced again.
+// wasClearedBefore reports whether this connection failure has already expired and been cleared. That
+// is the case if its fail count is gone and the connection has been recovered since. The DC leaves such
+// a failure in the history as long as any member runs Quorate's first release. The leftover entry must
+// not cause the remote node to be fenced again.
 func (h *entry) wasClearedBefore() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 	if count, _ := h.c.FailCount(h.n, h.r, FailAll, h.xml); count != 0 || last == nil || !h.c.IsRunByQuorate() {
@@ -94,9 +95,10 @@ func (h *entry) wasClearedBefore() bool {
 	return restarted || Annotation(last, RecoveredAttr) == failureID(h.xml)
 }
 
-// isStillFailing reports whether the latest news of the resource on the node is the failure of a recurring
-// operation that is still running. The resource's failures cannot expire then. Expiry would delete the
-// only record of that failure, and the operation does not report the same result twice.
+// isStillFailing reports whether a recurring operation of the resource has failed on the node and is
+// still running, with no newer result. In that case, the resource's failures must not expire. The
+// operation does not report the same result twice, so expiry would delete the only record of an ongoing
+// failure.
 //
 // Pacemaker lets such a failure expire. For compatibility, the result is always false for a CIB that
 // comes from Pacemaker.

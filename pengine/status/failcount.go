@@ -89,10 +89,10 @@ func (n *Node) HasFailCounts() bool {
 	return false
 }
 
-// FailCount returns how often the resource has failed on the node, and the time of the last
-// failure. The resource's failures never expire if an operation with on-fail=block has failed. If
-// the op argument is not nil, only that history entry is checked for such a failure. Otherwise, all
-// entries are checked.
+// FailCount returns how often the resource has failed on the node, and the time of the last failure.
+//
+// Failures do not expire if an operation with on-fail=block has failed. FailCount looks for such an
+// operation in the history entry op, or in all entries if op is nil.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64

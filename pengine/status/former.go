@@ -12,15 +12,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A change of the configuration can give the name of a running node to another container. The state of
-// that container says nothing about the resources in the node's history. The node therefore remains the
-// former machine until that machine is empty, and only then does the change take effect.
+// This file handles a configuration change that gives the name of a running node to a different
+// container. The node's history then describes the old machine, and the new container's state says
+// nothing about those resources. The name therefore keeps referring to the old machine until no
+// resources run there. Only then does the change take effect.
 //
-// Pacemaker applies the change at once. For compatibility, so does the scheduler for a CIB that comes
-// from Pacemaker.
+// Pacemaker applies the change at once. For compatibility, the scheduler does the same for a CIB that
+// comes from Pacemaker.
 
-// isFormerMachineInUse reports whether the name of a container's guest node still belongs to another
-// guest or to a remote node. The caller treats that node as removed, so that it is emptied or fenced.
+// isFormerMachineInUse reports whether the name that is configured for a container's guest node is
+// still in use by another guest or by a remote node. If so, the caller treats the old node as removed,
+// so that its resources are stopped or it is fenced.
 func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	if !c.IsRunByQuorate() {
 		return false
@@ -43,7 +45,8 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
 	if former != "" {
-		// A deleted container is about to stop. Until then, a new connection might reach it.
+		// If the old container was deleted from the configuration, wait until it has stopped, even if
+		// it is idle. Otherwise, the new connection might reach the old container.
 		deleted := document.ByID(c.resourcesXML, "primitive", former) == nil
 		return (deleted || mayHoldResources(state)) && slices.ContainsFunc(c.historiesOf(former), showsActive)
 	}
@@ -51,7 +54,8 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	return wasRemote && mayHoldResources(state)
 }
 
-// mayHoldResources reports whether the node_state of a remote or guest node leaves open that resources run there.
+// mayHoldResources reports whether resources might be running on a remote or guest node, judging by its
+// node_state.
 func mayHoldResources(state *etree.Element) bool {
 	for h := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		if showsActive(h) {
@@ -62,8 +66,8 @@ func mayHoldResources(state *etree.Element) bool {
 		(document.Get(state, "in_ccm") == "true" || document.Get(state, UnprobedAttr) != "")
 }
 
-// formerRuntime returns the container runtime that a bundle no longer names but whose containers may
-// still be active, or "" if there is none.
+// formerRuntime detects a change of a bundle's container runtime. It returns the old runtime if
+// containers of that runtime may still be active, and "" otherwise.
 func (s *bundleSpec) formerRuntime() string {
 	c := s.c
 	if !c.IsRunByQuorate() {
@@ -88,8 +92,8 @@ func (r *Resource) disable() {
 	}
 }
 
-// historiesOf returns the lrm_resource elements of a resource. Without fencing, nothing erases the history
-// of a lost node, so such a history is left out.
+// historiesOf returns a resource's lrm_resource elements from all nodes. If fencing is disabled, it
+// skips lost nodes, because their stale histories are never erased.
 func (c *Cluster) historiesOf(id string) []*etree.Element {
 	var list []*etree.Element
 	for state := range document.Children(c.statusXML, "node_state") {

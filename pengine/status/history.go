@@ -112,8 +112,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	return r
 }
 
-// showsFailedDemotion reports whether a sorted history ends with a failed demotion, or with an
-// unfinished or failed stop that has taken the place of the demotion.
+// showsFailedDemotion reports whether a sorted history shows that an instance may still be promoted
+// after a failed demotion. The history ends either with that demotion, or with a pending or failed stop
+// that has overwritten the demotion's entry.
 func showsFailedDemotion(ops []*etree.Element) bool {
 	for _, op := range slices.Backward(ops) {
 		switch document.Get(op, "operation") {

@@ -80,10 +80,9 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target nodes of a migration's history entry. A migrate_to
-// entry is valid only on the source, and a migrate_from entry only on the target. The argument is
-// "migrate_source" or "migrate_target", and says which of the two nodes must have recorded this
-// entry.
+// migrationNodes returns the source and target nodes named in a migration's history entry. It also
+// checks that the right node recorded the entry. Pass "migrate_source" for a migrate_to entry, which
+// only the source may record, and "migrate_target" for a migrate_from entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -174,9 +173,9 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
-// fenceAbsentTarget fences a cluster node that has left although a migration may have brought a
-// resource to it. The node cannot know about that resource, so its clean exit proves nothing. A node
-// that has been fenced since has no history.
+// fenceAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. A
+// clean shutdown does not prove that the resource is stopped, because the node did not know about the
+// resource. A node without a history is skipped, because it has already been fenced.
 func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
 	if target == nil || target.Remote || target.Online || target.Maintenance || !r.Is(Managed) || !c.Options.FencingEnabled {
 		return
@@ -186,7 +185,8 @@ func (c *Cluster) fenceAbsentTarget(r *Resource, target *Node) {
 	}
 }
 
-// fenceUnprobedTargets fences the absent targets of migrations whose source has lost its history.
+// fenceUnprobedTargets fences the offline targets of interrupted migrations. It finds them in
+// [UnprobedMigrationsAttr], because the source node's history of the migration has been erased.
 func (c *Cluster) fenceUnprobedTargets() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		for pair := range strings.FieldsSeq(document.Get(state, UnprobedMigrationsAttr)) {
@@ -240,8 +240,8 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	r.Role = RoleStarted
 	t := c.FindNode(target)
-	// If the source has acted since, the migration has ended. A target that has lost its history
-	// is then probed like any other node.
+	// If the source has run a newer operation, the migration is over. In that case, a target without a
+	// history needs no special handling and is simply probed.
 	if !targetNewer && h.isUnreadRemote(t) && (!sourceNewer || !h.isUnknownOn(target)) {
 		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{r, t})
 	}
@@ -259,8 +259,9 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if t != nil && t.Online && h.isUnknownOn(target) {
-		// The resource has left the source, so it must start again unless the probe finds it on the target.
-		// A probe that finds it ends the transition before the stop.
+		// The resource has left the source, and its state on the target is unknown. Schedule a
+		// recovery. If the probe finds the resource on the target, that result aborts the transition
+		// before the recovery stops the resource.
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
@@ -279,9 +280,10 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 }
 
-// leaveSource handles the source of a migration that has succeeded on both nodes. The stop that remains only
-// cleans up, so a source that has shut down is not fenced for it. That node's history of the resource is
-// deleted instead, because it would show an unfinished migration as soon as the target's history is erased.
+// leaveSource updates the source node after both migrate_to and migrate_from have succeeded. The source
+// normally still needs a stop, but only as a cleanup. If the source has shut down, it is not fenced for
+// that stop. Its history of the resource is deleted instead. Otherwise, erasing the target's history
+// would make the migration look unfinished.
 func (h *entry) leaveSource() {
 	r, n := h.r, h.n
 	r.Role = RoleStopped

@@ -34,12 +34,13 @@ func (h *entry) isStopOfNeverActive() bool {
 	return true
 }
 
-// isFaultOfFewNodes reports whether the resource's agent works on enough cluster nodes that the
-// resource can be recovered there. That is the case if the agent has found the resource stopped on
-// more nodes than it has failed on, or if there is one node of each kind.
+// isFaultOfFewNodes reports whether the resource's agent fails on only a few nodes, so that the
+// resource can be recovered elsewhere. A node counts as working if the agent has found the resource
+// stopped there. The result is true if working nodes outnumber broken ones, or if there is exactly one
+// of each.
 //
-// The history does not show that a resource ran before a reboot or a cold start. Without this check,
-// one broken node could therefore keep a service down that the other nodes are able to run.
+// After a reboot or a cold start, the history no longer shows that the resource ever ran. Without this
+// check, one broken node could then keep a service down although the other nodes are able to run it.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

@@ -13,8 +13,8 @@ import (
 )
 
 // CleanDisconnectAttr is an attribute of a guest's lrm element. It is true if the guest's connection
-// was working when it was stopped, and no attempt to connect has ended since. A holder of any release
-// replaces that element when it connects, so the attribute cannot outlive the next connection.
+// was working when it was stopped, and no connection attempt has finished since. The attribute cannot
+// become stale, because every release replaces the lrm element when it connects to the guest.
 const CleanDisconnectAttr = "clean_disconnect"
 
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
@@ -47,9 +47,10 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr)) && n.hasActiveHistory(c)
 }
 
-// IsLeftDisconnected reports whether a guest node was disconnected cleanly, and can be neither connected
-// again nor fenced because its healthy container is unmanaged. Its resources have not failed, so they are
-// left alone as if the guest were in maintenance.
+// IsLeftDisconnected reports whether a guest node was disconnected cleanly and has to stay
+// disconnected. That happens if its container is healthy but unmanaged, so the cluster can neither
+// reconnect to the guest nor fence it. The guest's resources have not failed, so they are left alone as
+// if the guest were in maintenance.
 func (c *Cluster) IsLeftDisconnected(n *Node) bool {
 	if !n.IsGuest() || n.Online || n.RemoteFenced || n.RemoteReset {
 		return false
@@ -91,18 +92,20 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 	return false
 }
 
-// isFailureOfFormerHolder reports whether the entry is a failed monitor of a remote connection
-// that this node has since stopped, and that another member now holds without a failure. An
-// isolated node records such a failure, and brings it along when it rejoins. The failure says
-// nothing about the remote node, but with a reconnect_interval it would get that node fenced.
+// isFailureOfFormerHolder reports whether the entry is an outdated monitor failure of a remote
+// connection. The failure is outdated if this node has since stopped the connection and another node
+// now runs it successfully. A cluster node records such a failure while it is isolated, so the remote
+// node is not at fault. Without this check, a reconnect_interval would cause the remote node to be
+// fenced.
 func (h *entry) isFailureOfFormerHolder() bool {
 	c, r := h.c, h.r
 	return r.ReconnectMS > 0 && h.intervalMS > 0 && c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// hasLostConnectionToPeer reports whether a member's sorted history of a remote connection ends with a failed monitor,
-// possibly followed by a pending stop, although another member holds that connection without a failure. As with
-// [entry.isFailureOfFormerHolder], the remote node is not at fault. Only the stop on the former holder is left to do.
+// hasLostConnectionToPeer reports whether another cluster node has taken over a remote connection that
+// failed on node n. The sorted history on n must end with a failed monitor, optionally followed by a
+// pending stop. As with [entry.isFailureOfFormerHolder], the remote node is not at fault. The
+// connection only has to be stopped on n.
 func (c *Cluster) hasLostConnectionToPeer(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !r.Is(IsConnection) || r.Launcher != nil || !n.Online || n.Unclean || n.Maintenance {
 		return false

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file keeps track of which failures have been recovered. A failure stays in the history, but
-// the next operation overwrites the entry of the stop or start that recovered it. The new entry
-// therefore names the recovered failure in its [RecoveredAttr] attribute.
+// This file keeps track of which failures have been recovered. A failure stays in the history, but the
+// stop or start that recovered it is overwritten by the next operation. To preserve that fact, the new
+// entry names the recovered failure in its [RecoveredAttr] attribute.
 
 // RecoveredAfter computes the value of [RecoveredAttr] for a new history entry. The first argument
 // is the entry that is being overwritten, and the second is the resource's last failure. Either
@@ -40,9 +40,9 @@ func failureID(failure *etree.Element) string {
 	return document.Get(failure, "call-id") + ":" + runChecksum(failure)
 }
 
-// followsRecoveryFrom reports whether a failure was recovered before this entry's operation began.
-// The failure may be nil. A pending start implies the recovery even without [RecoveredAttr],
-// because a start is requested only for a resource that is stopped on the node.
+// followsRecoveryFrom reports whether the resource had recovered from a failure before this entry's
+// operation began. It returns false if the failure is nil. A pending start implies recovery even
+// without [RecoveredAttr], because the cluster starts a resource only on a node where it is stopped.
 func (h *entry) followsRecoveryFrom(failure *etree.Element) bool {
 	if failure == nil {
 		return false

@@ -12,20 +12,21 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// UnprobedAttr is an attribute of a remote or guest node's node_state. It lists, separated by spaces, the
-// resources that may have been active without any history when the node was last connected or disconnected.
+// UnprobedAttr is an attribute of a remote or guest node's node_state. Its value is a space-separated
+// list of resources that may be active on the node although they have no history there. The list is
+// written when the node is connected or disconnected.
 const UnprobedAttr = "unprobed"
 
-// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. The list alone may be out
-// of date, because a holder of an earlier release never updates it.
+// unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each
+// one against the history, because the list is not updated while an older release hosts the connection.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
 		return c.hasResult(n, id) || !c.isConfigured(id)
 	})
 }
 
-// WasInUse reports whether a remote or guest node may run resources that its history does not show. It
-// is the counterpart of [Node.RemoteInUse] that covers guest nodes too.
+// WasInUse reports whether a remote or guest node may be running resources that are missing from its
+// history. Unlike [Node.RemoteInUse], it also works for guest nodes.
 func (c *Cluster) WasInUse(n *Node) bool {
 	if !n.IsGuest() {
 		return n.RemoteInUse
@@ -84,9 +85,9 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 // the migrations whose target has yet to be probed, as space-separated RESOURCE=TARGET pairs.
 const UnprobedMigrationsAttr = "unprobed_migrations"
 
-// isOutdated reports whether a resource's history on a remote node shows it as stopped, although an
-// interrupted migration may have brought it there since. The DC deletes such a history, but it cannot
-// do so while the node is not connected.
+// isOutdated reports whether a remote node's history may be wrong to show a resource as stopped. That
+// is the case if an interrupted migration may have brought the resource to the node since. The DC
+// normally deletes such a history, but cannot do so while the node is disconnected.
 func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if !n.RemoteInUse {
 		return false
@@ -119,10 +120,12 @@ func (n *Node) hasActiveHistory(c *Cluster) bool {
 	return false
 }
 
-// linkRemovedGuests links each removed guest connection to its container, once a history has revealed that
-// container. The container of a bundle's replica need not run on the node that holds the connection.
+// linkRemovedGuests links the connection of each removed guest node to the guest's container. It runs
+// as a separate step because the container may be known only from another node's history: a bundle's
+// container and its connection can run on different nodes.
 //
-// Pacemaker links only the containers that it knows when it reads the connection's history.
+// Pacemaker makes the link only if it already knows the container when it reads the connection's
+// history.
 func (c *Cluster) linkRemovedGuests() {
 	for _, n := range c.Nodes {
 		conn := n.Connection

@@ -37,10 +37,12 @@ const (
 	runAttr = "op-run"
 )
 
-// IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker.
-// The scheduler applies Quorate's additional safety rules only to such a CIB. For any other CIB,
-// the scheduler makes the same decisions as Pacemaker. The dc-version property is checked before
-// the history, because the property survives the loss of the status section.
+// IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker. The
+// scheduler applies Quorate's additional safety rules only to such a CIB. For any other CIB, it makes
+// the same decisions as Pacemaker.
+//
+// A Quorate CIB is recognized by its dc-version property, which survives the loss of the status
+// section, or else by the sequence numbers in its history.
 func (c *Cluster) IsRunByQuorate() bool {
 	if c.runByQuorate == nil {
 		found := strings.Contains(c.Options.Text("dc-version"), "quorate") || hasSequence(c.statusXML)
@@ -89,9 +91,9 @@ var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith takes the history entry of a promotion or demotion, and reconstructs the overwritten
-// entry that last set the instance's parameters. It returns nil if the argument has no
-// [StartedPrefix] attributes.
+// StartedWith reconstructs the history entry that a promotion or demotion has overwritten. That entry,
+// usually a start, records the parameters that the instance runs with. The argument is the entry of the
+// promotion or demotion. The result is nil if it has no [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {

@@ -30,7 +30,8 @@ func (c *Cluster) unpackStatus() {
 	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(c.historyReady); pass++ {
 	}
 	c.markReconnecting()
-	// The history of a disconnected remote node is needed to fence it, and for its shutdown locks.
+	// Unpack the remaining histories. The history of a disconnected remote node is needed to decide
+	// whether to fence the node, and to find its shutdown locks.
 	c.unpackHistories(func(n *Node) bool {
 		return c.Options.FencingEnabled || c.historyReady(n) || c.Options.ShutdownLock && n.IsRemote() && n.Connection != nil
 	})
@@ -97,8 +98,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Warn about the leftover node_state, unless it is marked "absent". Every guest node that
-		// was stopped and deleted leaves an absent node_state behind.
+		// Warn about the node_state of a removed node, unless it is marked "absent". An absent
+		// node_state is normal: one remains whenever a guest node is stopped and deleted.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -111,7 +112,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		connected := value.True(document.Get(e, "in_ccm"))
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
-			if connected { // a disconnect brings UnprobedAttr up to date
+			if connected { // for a disconnected node, UnprobedAttr is already up to date
 				c.unpackActiveList(n, e)
 			}
 		}
@@ -198,7 +199,8 @@ func (c *Cluster) onlineNoFencing(n *Node) bool {
 
 func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	if n.Member == 0 && n.Expected == "" && c.Options.StartupFencing && c.IsRunByQuorate() {
-		// A node gets an entry when it visits the ring or has an attribute set. Neither shows what it runs.
+		// Treat the node as unseen even though it has a node_state. A node gets one by briefly joining
+		// the ring or by having an attribute set, and neither reveals which resources it runs.
 		c.FenceNode(n, "peer has not been seen by the cluster", false)
 		return false
 	}
@@ -237,8 +239,9 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	return n.Member > 0
 }
 
-// wasFencedAsRequested reports whether a node with a terminate attribute is known to be down. Quorate's DC
-// writes join="down" for a lost node too, so only the expected state shows that the node was fenced.
+// wasFencedAsRequested reports whether a node with a terminate attribute is known to be down. In a
+// Quorate cluster, join="down" is not enough, because the DC also writes that value for a node that is
+// merely lost. The node must have expected="down" too.
 func (c *Cluster) wasFencedAsRequested(n *Node) bool {
 	return n.Member <= 0 && n.Controller <= 0 && n.Join == "down" && (n.Expected == "down" || !c.IsRunByQuorate())
 }
@@ -304,7 +307,8 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 	case host != nil && !host.Online && host.Unclean:
 		n.Online, n.RemoteReset = false, true
 		if c.WasInUse(n) && !slices.Contains(l.ActiveOn, host) {
-			// A bundle's container may run elsewhere, and then the fencing of the holder does not end it.
+			// The connection's host is lost, but the bundle's container runs on another node. Fencing
+			// the host will not stop the container, so fence the guest too.
 			c.FenceNode(n, "the holder of its connection is lost", false)
 		}
 	}
@@ -362,8 +366,9 @@ func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 	return any
 }
 
-// historyReady reports whether a node's history can be unpacked yet. A remote or guest node must wait until its
-// connection is known to be started, because the holder may come later in the status section.
+// historyReady reports whether a node's history can be unpacked yet. A remote or guest node is ready
+// only once its connection is known to be started. That is recorded in the history of the connection's
+// host, which may come later in the status section.
 func (c *Cluster) historyReady(n *Node) bool {
 	r := n.Connection
 	switch {

@@ -65,9 +65,9 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf returns the nodes whose concurrency limits apply to an action. A cluster node may host
-// the connection to a remote node. The host's limit then covers neither the connection resource's
-// actions nor the remote node's actions.
+// nodesOf returns the nodes whose concurrency limits apply to an action. An action on a remote node
+// counts against that node, and not against the cluster node that hosts its connection. Actions of the
+// connection resource itself count against no node.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

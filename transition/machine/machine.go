@@ -41,7 +41,8 @@ type synapse struct {
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
-	// afterFailure is set if an input has failed, directly or behind other synapses of infinite priority.
+	// afterFailure is set if one of the synapse's inputs has failed. It is also set if the failure
+	// happened further upstream and was passed on by synapses with infinite priority.
 	afterFailure bool
 }
 
@@ -300,9 +301,9 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.notifyDependents(a)
 }
 
-// notifyDependents updates the synapses that wait for a finished action. If the action failed,
-// only synapses with infinite priority count that input as satisfied, and they pass the failure on.
-// Otherwise, a clone's "running" action would report a start that did not happen.
+// notifyDependents updates the synapses that wait for a finished action. If the action failed, only
+// synapses with infinite priority may proceed. They pass the failure on to their own dependents, so
+// that a clone's "running" action cannot signal a start that did not happen.
 func (m *Machine) notifyDependents(a *action) {
 	failed := a.failed || a.syn.afterFailure
 	for _, dep := range m.dependents[a.src.ID] {

@@ -27,8 +27,8 @@ var names = [...]string{"negligible", "low", "medium", "high"}
 // String returns the name of the level.
 func (l Level) String() string { return names[min(max(l, Negligible), High)] }
 
-// singleCore replaces the core count of a single-core machine in the load calculation. The value is
-// less than 1, because such a machine is already overloaded at a load average of 1.
+// singleCore is the number of cores that the load calculation assumes for a single-core machine. The
+// value is less than 1, because such a machine is already overloaded at a load average of 1.
 const singleCore = 0.6
 
 // Of returns the level for a one-minute load average. The threshold is the load-threshold cluster

@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// The Descriptions option adds each resource's description to the output. The option named
-	// Alone does the same, and also omits the node on which each resource runs.
+	// If Descriptions is true, each resource's description is shown. If Alone is true, the description
+	// is shown too, but the node on which the resource runs is omitted.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice

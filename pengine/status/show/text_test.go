@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTakeItemsLeavesTrailingText(t *testing.T) {
+func TestTextAfterLastItemStaysBuffered(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")
