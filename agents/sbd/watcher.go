@@ -195,8 +195,8 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 // The Order method returns the action that the node must take now. The argument healthy is true if
 // the cluster has just confirmed that the node is not being fenced. A healthy node normally keeps
 // running even if it loses its disks. But if msgwait is very short, it needs its disks like any
-// other node. Otherwise a sender could start after the confirmation and report success before the
-// watchdog fires.
+// other node. With such a short msgwait, a peer could write a poison pill just after the confirmation
+// and report success before the watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0

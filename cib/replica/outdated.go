@@ -46,10 +46,10 @@ type freshness struct {
 	waited     int    // ticks for which a write has waited for the other replicas
 }
 
-// enterRing records the ID of the latest ring. It clears the upToDate flag if the ring is new and the
-// group has fewer than half of the nodes. Only the group's nodes are known to have stayed with this
-// node. The others may have formed a majority between the two rings, for example while this node was
-// paused.
+// enterRing records the ID of the latest ring. If the ring is new and fewer than half of the nodes run
+// a replica in it, the upToDate flag is cleared. Only the nodes with a replica are known to have
+// stayed with this node. The others may have formed a majority since the previous ring, for example
+// while this node was paused.
 func (c *Core) enterRing(id messaging.RingID) {
 	if id.Seq > c.ringID.Seq && c.ring != nil && 2*len(nodesOf(c.members)) < len(c.ring.Nodes) {
 		c.fresh.upToDate = false

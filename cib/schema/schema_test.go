@@ -13,8 +13,8 @@ import (
 )
 
 // TestValidationReportsExpectedErrors prints the result of Validate or Advise for each
-// test case. The input is the content of the configuration section, or a whole CIB with
-// the argument "whole".
+// test case. The input is the content of the configuration section. If the case has the
+// argument "whole", the input is a whole CIB instead.
 func TestValidationReportsExpectedErrors(t *testing.T) {
 	datadriven.RunTest(t, "testdata/faults", func(t *testing.T, d *datadriven.TestData) string {
 		text := d.Input

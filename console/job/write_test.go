@@ -28,7 +28,7 @@ func (s *scriptedStore) Do(context.Context, cib.Request) (cib.Result, error) {
 
 // The daemon dies during a write and then refuses connections for a while. The refused retries must
 // not be reported as a failed write, because the first attempt may have been applied.
-func TestUnsentRetryLeavesOutcomeUnknown(t *testing.T) {
+func TestWriteOutcomeStaysUnknownIfRetriesAreRefused(t *testing.T) {
 	unsent := cib.NotSent(errors.New("connection refused"))
 	synctest.Test(t, func(t *testing.T) {
 		if _, err := sendWithRetry(t.Context(), &scriptedStore{answers: []error{cib.ErrClosed, unsent, nil}}, cib.Request{}); err != nil {

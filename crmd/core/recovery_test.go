@@ -250,7 +250,8 @@ func TestHungSchedulerRunTimesOut(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, c.runsOnce("r0"))
 }
 
-// Scripts load configurations in many small steps and write permanent attributes, which must not delay a recovery.
+// Scripts load configurations in many small steps and write permanent attributes.
+// Such a stream of changes must not delay a recovery.
 func TestRecoveryProceedsWhileTheConfigurationChanges(t *testing.T) {
 	c := formedCluster(t, 45, withFastMonitors(unfencedConfig()))
 	c.schedulerDelay = 200 * time.Millisecond

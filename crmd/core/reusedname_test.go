@@ -9,7 +9,7 @@ import (
 )
 
 // An administrator renames a resource or takes it out of the cluster, and later gives its name to another service.
-func TestReusingResourceNameDoesNotStopTheFormerService(t *testing.T) {
+func TestReleasedServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]

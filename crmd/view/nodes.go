@@ -42,7 +42,8 @@ func (c *Cluster) OutOfReach(n *peer.Node) string {
 }
 
 // Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it still does. Older releases
-// do not report outages. While any member runs one, only a clean shutdown of the node ends the need.
+// do not report outages. While any member runs an older release, the node must therefore be fenced unless
+// it has shut down cleanly.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():

@@ -15,7 +15,7 @@ import (
 // An exiting executor closes the armed watchdog device. That restarts the countdown, or stops it if the
 // driver lacks the "magic close" feature. The software watchdog stops too. The next executor must still
 // reset the machine on time.
-func TestExecutorExitDoesNotDelayResetByFakeWatchdog(t *testing.T) {
+func TestFakeWatchdogFiresOnTimeAfterExecutorExits(t *testing.T) {
 	for _, countdown := range []time.Duration{3 * time.Second, time.Hour} {
 		onMachine(t, func(m *machine) {
 			m.advance(5*time.Second, nil, m.feed)

@@ -66,7 +66,7 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 		return nil
 	}
 	return &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
-		e.cfg.Log.Warn("a failed operation has left processes; they will be killed if the resource's stop does not end them",
+		e.cfg.Log.Warn("a failed operation has left processes running; they will be killed if they survive when the resource is stopped",
 			"resource", op.Resource, "action", op.Action, "parent_pid", p.PID)
 		e.lingering.add(p, op.Resource, op.Action)
 	}}

@@ -177,7 +177,7 @@ func wantLeft(t *testing.T, g messaging.Group, who messaging.MemberID, why messa
 			return false
 		}
 		if cc.Left[0] != (messaging.MemberChange{Member: who, Reason: why}) {
-			t.Errorf("left %+v, want %v for reason %d", cc.Left, who, why)
+			t.Errorf("the members that left are %+v, want %v with reason %d", cc.Left, who, why)
 		}
 		return true
 	})

@@ -95,7 +95,7 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 }
 
 // stablePeriod is how long a ring must last to count as stable. It must exceed 3 s, because a node
-// outside the ring waits that long before it joins and forces a member out.
+// outside the ring waits that long before it displaces a member that it cannot reach.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
 // checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set. It then
