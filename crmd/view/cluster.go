@@ -106,7 +106,7 @@ type Cluster struct {
 	Stale   bool // the CIB watch has failed, so Root may be out of date
 	Seen    Index
 	Options options.Cluster
-	// CIBCheck says whether Root is known to hold every acknowledged write.
+	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
 	// Fences is this node's log of fencing operations.

@@ -14,7 +14,7 @@ import (
 // daemons. A booting node normally starts that daemon within a few seconds of joining the ring.
 const cibWait = 10 * time.Second
 
-// A CIBCheck says whether this node's CIB is known to hold every acknowledged write. Package crmd/local
+// A CIBCheck records whether this node's CIB is known to hold every acknowledged write. Package crmd/local
 // maintains it while the node has quorum and depends on the answer.
 type CIBCheck struct {
 	// Pending is set while the CIB daemon has not answered for the present ring and document.
