@@ -5,7 +5,7 @@ package exec
 
 import (
 	"context"
-	"encoding/gob"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -137,16 +137,15 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 // converse sends the command when the subreaper is ready, and then forwards its reports.
 func (s *subreaper) converse(c Command) {
 	defer close(s.reports)
-	in := gob.NewDecoder(s.conn)
+	in := json.NewDecoder(s.conn)
 	if in.Decode(&report{}) != nil {
 		return
 	}
-	c.Subreaper = nil
 	if c.Env == nil {
 		c.Env = os.Environ()
 	}
 	s.mayHaveRun = true
-	err := gob.NewEncoder(s.conn).Encode(c)
+	err := writeCommand(s.conn, c)
 	for err == nil {
 		var r report
 		if err = in.Decode(&r); err == nil {

@@ -5,7 +5,7 @@ package exec
 
 import (
 	"context"
-	"encoding/gob"
+	"encoding/json"
 	"errors"
 	"os"
 	"os/signal"
@@ -44,15 +44,18 @@ func subreaperMain() int {
 	syscall.CloseOnExec(callerFD)
 	conn := os.NewFile(callerFD, "caller")
 	s := &supervisor{
-		out: gob.NewEncoder(conn), callerGone: make(chan struct{}),
+		out: json.NewEncoder(conn), callerGone: make(chan struct{}),
 		exits: make(chan os.Signal, 1), kills: make(chan os.Signal, 1),
 	}
 	signal.Notify(s.exits, syscall.SIGCHLD)
 	signal.Notify(s.kills, killSignal)
 	ctx, cancel := signal.NotifyContext(context.Background(), cancelSignal)
 	defer cancel()
-	var c Command
-	if s.out.Encode(report{}) != nil || gob.NewDecoder(conn).Decode(&c) != nil {
+	if s.out.Encode(report{}) != nil {
+		return 1
+	}
+	c, err := readCommand(conn)
+	if err != nil {
 		return 1
 	}
 	ctx, abandon := context.WithCancel(ctx)
@@ -85,7 +88,7 @@ func lastReport(o Outcome) report {
 
 // A supervisor is the state of a subreaper process.
 type supervisor struct {
-	out          *gob.Encoder
+	out          *json.Encoder
 	callerGone   chan struct{}
 	exits, kills chan os.Signal
 }

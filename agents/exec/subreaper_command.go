@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"encoding/json"
+	"io"
+	"syscall"
+	"time"
+)
+
+// A wireCommand is a [Command] as it is sent to a subreaper. Strings are sent as bytes, because
+// JSON would alter a string that is not valid UTF-8. Package gob would not, but its initialization
+// slows down every tool that links this package.
+type wireCommand struct {
+	Path, Dir, Stdin []byte
+	Args, Env        [][]byte
+	Timeout          time.Duration
+	User             *syscall.Credential
+	Keep             int
+}
+
+// writeCommand sends a command. It sends no trailing newline, because the subreaper takes any
+// further byte as a sign that its caller has gone.
+func writeCommand(w io.Writer, c Command) error {
+	b, err := json.Marshal(wireCommand{
+		Path:    []byte(c.Path),
+		Dir:     []byte(c.Dir),
+		Stdin:   c.Stdin,
+		Args:    convertAll[[]byte](c.Args),
+		Env:     convertAll[[]byte](c.Env),
+		Timeout: c.Timeout,
+		User:    c.User,
+		Keep:    c.Keep,
+	})
+	if err == nil {
+		_, err = w.Write(b)
+	}
+	return err
+}
+
+func readCommand(r io.Reader) (Command, error) {
+	var c wireCommand
+	err := json.NewDecoder(r).Decode(&c)
+	return Command{
+		Path:    string(c.Path),
+		Dir:     string(c.Dir),
+		Stdin:   c.Stdin,
+		Args:    convertAll[string](c.Args),
+		Env:     convertAll[string](c.Env),
+		Timeout: c.Timeout,
+		User:    c.User,
+		Keep:    c.Keep,
+	}, err
+}
+
+func convertAll[To, From string | []byte](list []From) []To {
+	out := make([]To, len(list))
+	for i, s := range list {
+		out[i] = To(s)
+	}
+	return out
+}
