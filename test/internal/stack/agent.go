@@ -38,7 +38,7 @@ type service struct {
 
 	stopping  bool // a stop has begun at least once
 	demoting  bool // a demotion has begun since the last promotion
-	forgotten bool // the start parameters may be unknown after a cleanup, probe or migration
+	forgotten bool // the start parameters may be unknown after a cleanup or refresh
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped
 }
@@ -304,11 +304,8 @@ func (r *agentRun) stop(s *service) {
 }
 
 func (r *agentRun) monitor(s *service) lrmd.ExitCode {
-	if s != nil && r.op.Interval == 0 {
-		s.forgotten = true
-		if s.dead {
-			delete(r.m.services, s.name)
-		}
+	if s != nil && s.dead && r.op.Interval == 0 {
+		delete(r.m.services, s.name)
 	}
 	switch {
 	case !s.active():
@@ -341,7 +338,6 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 		return outcome.GenericError
 	}
 	delete(source.services, s.name)
-	s.forgotten = true
 	target.services[s.name] = s
 	target.fencingStatus.needsTicket = target.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
 	r.w.logf(target, "agent: %s has arrived", s.name)

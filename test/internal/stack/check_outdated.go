@@ -39,3 +39,27 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	dc := document.Get(root, "dc-uuid")
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
+
+// missingStop describes the first stop that is outstanding while the DC waits for a current CIB, and
+// names the resource. Stops do not wait, unless a node must be fenced first. It returns empty strings if
+// no stop is outstanding.
+func (w *world) missingStop(able []*machine) (kind, what string) {
+	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }
+	if slices.ContainsFunc(w.machines, awaitsFencing) || slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {
+		return "", ""
+	}
+	for _, r := range w.cfg.resources {
+		runs := func(m *machine) bool {
+			for _, s := range m.services { // map order does not affect the result
+				if s.spec == r && !s.leaked {
+					return true
+				}
+			}
+			return false
+		}
+		if w.recovery.setting(r.name+"-target-role") == "Stopped" && slices.ContainsFunc(able, runs) {
+			return "a disabled resource is not stopped", r.name
+		}
+	}
+	return "", ""
+}

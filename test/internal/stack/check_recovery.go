@@ -120,7 +120,12 @@ func (w *world) checkRecovery() bool {
 		rc.settled = len(rc.stopping) == 0 && !slices.ContainsFunc(w.machines, func(m *machine) bool {
 			return m.enabled && m.fencingStatus.lost
 		})
-		if !w.isRecoveryBlocked(able) {
+		switch {
+		case w.isRecoveryBlocked(able):
+		case w.waitsForCurrentCIB(able):
+			rc.settled = false
+			kind, what = w.missingStop(able)
+		default:
 			kind, what = w.missingRecovery(root, able)
 		}
 	}
@@ -156,8 +161,7 @@ func (w *world) healthyQuorateNodes() []*machine {
 // isRecoveryBlocked reports whether something beyond the cluster's control keeps it from
 // recovering.
 func (w *world) isRecoveryBlocked(able []*machine) bool {
-	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil ||
-		w.waitsForCurrentCIB(able) {
+	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
 		w.recovery.settled = false
 		return true
 	}
