@@ -4,8 +4,10 @@
 package sched
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -15,6 +17,41 @@ func (r *rsc) canMigrate(current *node) bool {
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
 		!slices.Contains(r.s.noMigration, r.ID)
+}
+
+// forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its
+// parameters have changed. A migration would carry the old parameters to the target, but record the new
+// ones there, so the change would never take effect. Remote connections are exempt, because their
+// migration makes a new connection.
+func (s *scheduler) forbidOutdatedMigrations() {
+	for _, top := range s.rscs {
+		for _, r := range top.primitives() {
+			if r.Is(status.Migratable) && !r.Is(status.IsConnection) && s.c.IsRunByQuorate() &&
+				r.needsRestartOn(cmp.Or(r.MigrationSource, r.soleActiveNode())) {
+				r.Clear(status.Migratable)
+			}
+		}
+	}
+}
+
+// needsRestartOn reports whether the parameters with which the resource became active on node n differ
+// from the configured ones in a way that a reload cannot apply. The node may be nil.
+func (r *rsc) needsRestartOn(n *node) bool {
+	if n == nil {
+		return false
+	}
+	c := r.s.c
+	ops, start, stop := status.SortedHistory(c.History(n.Name, cmp.Or(r.HistoryID, r.ID)))
+	if start <= stop || status.HistoryInterval(ops[start]) > 0 {
+		return false
+	}
+	op := cmp.Or(status.StartedWith(ops[start]), ops[start])
+	d := c.CompareDigest(r.Resource, op, n)
+	if secure, has := document.Lookup(op, "op-secure-digest"); c.Sanitized && has && d.Same(secure, d.Secure) {
+		return false
+	}
+	_, reloads := c.RestartDigest(op)
+	return d.Result == status.DigestRestart || d.Result == status.DigestChanged && !reloads
 }
 
 // impossibleMigrations returns the IDs of the resources whose live migration is stuck in the finished

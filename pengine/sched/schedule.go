@@ -92,6 +92,7 @@ func runStages(
 	for _, stage := range []func(){
 		s.processIntents,
 		func() { s.scores = nil }, // discard the unfencing notes, which s.notes already holds
+		s.forbidOutdatedMigrations,
 		s.applyHealth,
 		s.unpackConstraints,
 		s.applyNodeCriteria,

@@ -39,6 +39,7 @@ type service struct {
 	stopping  bool // a stop has begun at least once
 	demoting  bool // a demotion has begun since the last promotion
 	forgotten bool // the start parameters may be unknown after a cleanup or refresh
+	arriving  bool // the node has not yet run a migrate_from with the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped
 }
@@ -266,6 +267,8 @@ func (r *agentRun) completeAction() lrmd.ExitCode {
 		r.setScore(s)
 	case "demote":
 		s.promoted = false
+	case "migrate_from":
+		s.arriving = r.op.Params["size"] != s.size
 	case "migrate_to":
 		if !r.spec.line.has("pull") {
 			return r.migrateService(r.m, r.w.machine(r.op.Params["CRM_meta_migrate_target"]))
@@ -287,13 +290,14 @@ func (r *agentRun) completeDeviceAction() lrmd.ExitCode {
 }
 
 // stop stops the service only if the operation's parameters match the service.
-// Like many real agents, it reports success when it finds nothing to stop.
+// Like many real agents, it reports success when it finds nothing to stop. A changed size is accepted
+// if the node cannot know the original one.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
 		return
 	}
 	params := r.op.Params
-	if s.active() && (params["name"] != r.spec.name || params["size"] != s.size && !s.forgotten) {
+	if s.active() && (params["name"] != r.spec.name || params["size"] != s.size && !s.forgotten && !s.arriving) {
 		r.w.logf(r.m, "agent: the stop of %s has the wrong parameters and stops nothing", s.name)
 		s.leaked, s.waived = true, false
 		r.w.checkLeak(r.m, s)
@@ -338,6 +342,7 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 		return outcome.GenericError
 	}
 	delete(source.services, s.name)
+	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s
 	target.fencingStatus.needsTicket = target.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
 	r.w.logf(target, "agent: %s has arrived", s.name)
