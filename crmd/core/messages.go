@@ -30,9 +30,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		c.onForce(m.Force)
 	case m.DCState != nil:
 		if from == c.view.DC {
-			c.dcState = *m.DCState
-			c.noteMissedJoins()
-			c.noteImmovableResources()
+			c.onDCState(*m.DCState)
 		}
 	case m.FenceEvent != nil:
 		// Only the current DC may begin a fencing operation, because a former DC would never finish the operation.
@@ -80,6 +78,16 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	}
 }
 
+// onDCState handles the DC's announcement that it has become busy or idle.
+func (c *Core) onDCState(state wire.DCState) {
+	c.dcState = state
+	if state.Idle {
+		c.view.ForgetMigrationOrders()
+	}
+	c.noteMissedJoins()
+	c.noteImmovableResources()
+}
+
 // recordSenderInfo records the identity and the protocol versions that a member announces.
 func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	speakers := &c.view.Speakers
@@ -113,6 +121,7 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 	case m.Invoke != nil:
 		c.noteRemoteContact(&m.Invoke.Action)
 		c.noteActivation(m.Invoke)
+		c.view.NoteMigrationOrder(m.Invoke)
 		c.node.OnInvoke(from, m.Invoke)
 	case m.Shutdown != nil:
 		if from == c.view.DC {

@@ -25,6 +25,9 @@ import (
 // time until the source is fenced, even after a stop on the target. The fencing then
 // erases the only record of the migration. The DC therefore deletes the resource's history
 // on the target. The scheduler then probes the resource there before starting it anywhere.
+//
+// If fencing is disabled, the scheduler ignores the history of an absent source. The DC then
+// has the target probed as soon as it stops waiting for the source.
 
 // unprobedAttr is a node_state attribute of a migration's source. It lists the interrupted migrations for which the
 // DC has yet to delete the resource's history on the target. If the DC changes, the next DC completes the deletions.
@@ -35,7 +38,7 @@ type migration struct {
 	resource string
 	source   string // node UUID
 	target   string // node name
-	fenced   bool   // the source has been fenced, or has lost its record of the migration
+	fenced   bool   // the source has been fenced or written off, or has lost its record of the migration
 	listed   bool   // the source's unprobedAttr has the migration
 }
 
@@ -52,6 +55,7 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 // it before erasing that node's operation history, so that the migration is not forgotten if the DC changes. A new DC
 // then finds the migration's record, an entry in [unprobedAttr], or a target that needs a probe.
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
+	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
 			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(last, "migrate_target"))
@@ -63,6 +67,36 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 		}
 	}
 	s.reprobeTargets()
+}
+
+// takeMigrationOrders removes the migration orders whose source is lost, according to the given function. Each order
+// that the CIB has no record of becomes an interrupted migration.
+func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
+	var kept []view.MigrationOrder
+	for _, o := range s.MigrationOrders {
+		switch {
+		case !isLost(o.Source):
+			kept = append(kept, o)
+		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
+			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
+		}
+	}
+	s.MigrationOrders = kept
+}
+
+// isAbsent reports whether no controller speaks for a node, and the DC is not waiting for one to restart.
+func (s *nodeStates) isAbsent(uuid string) bool {
+	if n := s.Peers.ByUUID(uuid); n != nil {
+		return !n.Online() && s.Record(n).GraceLeft(s.Now.Mono, s.Cfg.Grace) <= 0
+	}
+	return len(s.Holders(uuid)) == 0 && graceLeft(s.Cluster) == 0
+}
+
+// isWrittenOff reports whether the scheduler recovers a node's resources without waiting for a fencing. That is the
+// case if the node is absent, and either fencing is disabled or the node has already been fenced.
+func (s *nodeStates) isWrittenOff(uuid string) bool {
+	n := s.Peers.ByUUID(uuid)
+	return s.isAbsent(uuid) && (!s.Options.Bool("stonith-enabled") || n != nil && s.Record(n).IsFenced())
 }
 
 // noteMigrations looks for live migrations among the changed operation records, and remembers them.
@@ -86,7 +120,8 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 
 // findErasedMigrations looks for unfinished migrations whose operation record has disappeared from
 // the source node. It handles them as if the source had been fenced. The record disappears when the
-// source's executor is restarted cleanly, or when its history is refreshed.
+// source's executor is restarted cleanly, or when its history is refreshed. A record on a source
+// that is written off counts as erased, because the scheduler does not read it.
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -105,14 +140,18 @@ func (s *nodeStates) findErasedMigrations() {
 		records, n := s.HistoryOf(m.source, m.resource), s.Peers.ByUUID(m.source)
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
+		record := migrateToRecord(records)
+		isLast := document.Get(history.Last(records), "operation") == "migrate_to"
 		switch {
-		case joining, document.Get(history.Last(records), "operation") == "migrate_to":
+		case joining:
 			unfinished = append(unfinished, m)
-		case migrateToRecord(records) == nil:
+		case record != nil && !isLast && s.targetHistorySuffices(m, record):
+			// The migration is over. A later operation on the source would not prove that by itself.
+		case record == nil, s.isWrittenOff(m.source):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
-		case !s.targetHistorySuffices(m, migrateToRecord(records)):
-			unfinished = append(unfinished, m) // the resource may run on the target even though it was stopped on the source
+		default:
+			unfinished = append(unfinished, m)
 		}
 	}
 	s.unfinished = unfinished
@@ -133,12 +172,14 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 }
 
 // reprobeTargets makes the scheduler probe the target of each interrupted migration after the
-// migration's source has been fenced.
+// migration's source has been fenced or written off.
 func (s *nodeStates) reprobeTargets() {
+	s.takeMigrationOrders(s.isAbsent)
 	s.findErasedMigrations()
 	var waiting []migration
 	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
+		m.fenced = m.fenced || s.isWrittenOff(m.source)
 		if !m.fenced || s.Root == nil {
 			waiting = append(waiting, m)
 			continue

@@ -109,6 +109,10 @@ type Cluster struct {
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
+	// MigrationOrders lists the live migrations that were ordered since a DC was last idle. Every controller keeps the
+	// list, so that a new DC also knows of a migration that its source could not record.
+	MigrationOrders []MigrationOrder
+
 	// Fences is this node's log of fencing operations.
 	Fences *fencing.Log
 	// FenceAgents caches the metadata of the fence agents on this node.

@@ -11,8 +11,38 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine/status"
 )
+
+// A MigrationOrder is a migrate_to action that a DC has sent to the source of a live migration.
+type MigrationOrder struct {
+	Resource string
+	Source   string // node UUID
+	Target   string // node name
+	Key      string // transition key
+}
+
+// NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The order replaces any
+// earlier one for the same resource and source.
+func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
+	a := &m.Action
+	if a.Operation != "migrate_to" || a.Primitive == nil {
+		return
+	}
+	order := MigrationOrder{Resource: a.Primitive.ID, Source: a.OnNodeUUID, Target: a.Attr("CRM_meta_migrate_target"), Key: m.Key}
+	c.MigrationOrders = append(slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
+		return o.Resource == order.Resource && o.Source == order.Source
+	}), order)
+}
+
+// ForgetMigrationOrders drops the migration orders that an idle DC has dealt with. It keeps those of a source that has
+// not completed its join, because the DC may have gone on without that node's history.
+func (c *Cluster) ForgetMigrationOrders() {
+	c.MigrationOrders = slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
+		return document.Get(c.NodeState(o.Source), "join") != "pending"
+	})
+}
 
 // IsMigrationTarget reports whether a live migration may have brought a resource to a node, or may still do so. It
 // reads the other nodes' histories, because the target has no record of the migration until migrate_from begins. It
