@@ -66,6 +66,9 @@ func (c *Core) ownVote() *wire.Vote {
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
 		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
 	}
+	if v.Cfg.BootAge > 0 {
+		vote.BootAge = v.Cfg.BootAge + vote.Uptime
+	}
 	// The controller with the longest uptime wins the election. To avoid the DC role, a node therefore reports an
 	// uptime of zero. This method works with controllers of every release.
 	switch why := c.unfitReason(); why {

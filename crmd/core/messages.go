@@ -94,7 +94,7 @@ func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.M
 	switch {
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
-		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime})
+		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime, BootAge: m.Vote.BootAge})
 		n.Sheds = m.Vote.Max >= 2 // A node of the first release waits for a transition to stop its resources.
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)

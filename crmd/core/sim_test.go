@@ -131,10 +131,11 @@ type simNode struct {
 	i          int
 	id         messaging.NodeID
 	name       string
-	up         bool // the machine runs
-	crm        bool // the node's controller is running
-	gen        int  // counts the machine's boots
-	crmGen     int  // counts the controller's restarts
+	up         bool          // the machine runs
+	crm        bool          // the node's controller is running
+	gen        int           // counts the machine's boots
+	crmGen     int           // counts the controller's restarts
+	bootAge    time.Duration // the machine's uptime that a starting controller is given, or 0
 	core       *Core
 	member     messaging.MemberID
 	knows      []messaging.MemberID // the group members that the controller has been told of
@@ -285,7 +286,7 @@ func (n *simNode) startCRM() {
 		n.ids++
 		return fmt.Sprintf("%08d-0000-4000-8000-%04d%08d", n.i+1, n.crmGen, n.ids)
 	})
-	cfg.Cluster = "sim"
+	cfg.Cluster, cfg.BootAge = "sim", n.bootAge
 	if n.c.bootIDs {
 		cfg.BootID = fmt.Sprintf("%s-boot-%d", n.name, n.gen)
 	}

@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/atomicfile"
+	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/internal/daemon"
 )
 
@@ -32,4 +34,26 @@ func bootID(paths daemon.Paths) string {
 		return ""
 	}
 	return id
+}
+
+// initialPIDNamespace is the fixed name of the PID namespace that the kernel creates at boot.
+const initialPIDNamespace = "pid:[4026531836]"
+
+// bootAge returns how long this node has been up, or 0 if that is not certain.
+//
+// The age must never be too high, or the result of a fencing could be applied to a boot that began
+// after the fencing. The kernel's uptime is therefore used only if the node is a whole machine.
+func bootAge(paths daemon.Paths) time.Duration {
+	namespace, err := os.Readlink("/proc/self/ns/pid")
+	if err != nil || !isWholeMachine(paths.Root, namespace, os.Getppid()) {
+		return 0
+	}
+	return clock.Boottime().Now()
+}
+
+// isWholeMachine reports whether a node can be reset only together with its kernel. That is assumed
+// if the node is not relocated and the machine's own init process has started the controller. A
+// container has either its own PID namespace or a supervisor between init and the controller.
+func isWholeMachine(root, pidNamespace string, parentPID int) bool {
+	return root == "" && pidNamespace == initialPIDNamespace && parentPID == 1
 }

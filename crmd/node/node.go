@@ -83,7 +83,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 		return nil // The daemon was stopped before it had joined a ring, so there is nothing to leave.
 	}
 	cfg.Core = coreConfig(st, host)
-	cfg.Core.BootID = bootID(env.Paths)
+	cfg.Core.BootID, cfg.Core.BootAge = bootID(env.Paths), bootAge(env.Paths)
 	lease := &leaseFile{path: filepath.Join(env.Paths.RunDir(), "watchdog-lease"), boot: cfg.Core.BootID, log: env.Log}
 	cfg.Core.Lease, cfg.KeepLease = lease.load(), lease.store
 	devices := &lrmdclient.Devices{

@@ -32,6 +32,8 @@ type Config struct {
 	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
+	// BootAge is how long the machine had at least been up when this controller started. It is 0 if that is not known.
+	BootAge time.Duration
 	// Lease is the watchdog lease left by the previous controller process since the machine booted. It is zero if there
 	// was none, or if that controller disarmed the watchdog.
 	Lease step.Lease

@@ -41,6 +41,8 @@ type Introduction struct {
 	Run string
 	// Uptime is the age of the process, or 0 if it is not known.
 	Uptime time.Duration
+	// BootAge is how long the machine has at least been up, or 0 if that is not known.
+	BootAge time.Duration
 }
 
 // Identify records what the node's controller reports about itself.
@@ -61,8 +63,8 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
 	id.boot, id.bootIDStale, id.voted = in.Boot, false, true
-	if in.Uptime > 0 {
-		id.upSince = MarkAt(now - in.Uptime)
+	if age := max(in.Uptime, in.BootAge); age > 0 {
+		id.upSince = MarkAt(now - age)
 	}
 	if in.Run != "" {
 		id.run = in.Run
@@ -146,8 +148,8 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
-// UpSince returns the time since which the node's most recent controller is known to have been
-// running. The mark is unset if no such time is known.
+// UpSince returns the time since which the machine of the node's most recent controller is known to
+// have been up. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

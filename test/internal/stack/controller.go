@@ -64,7 +64,7 @@ func startController(p *process) *controller {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
 		if !c.m.oldRelease {
-			cfg.BootID, cfg.Lease = c.m.bootID(), c.m.lease
+			cfg.BootID, cfg.BootAge, cfg.Lease = c.m.bootID(), c.w.now-c.m.bootedAt, c.m.lease
 		}
 		c.core = core.New(cfg, c.time())
 		c.deliver(quorumStream, step.RingTimeouts{Token: c.w.cfg.token, Consensus: c.w.cfg.token * 6 / 5})
