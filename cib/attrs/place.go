@@ -62,6 +62,19 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
+// Spelling returns a node's name as the CIB spells it, or the given name if the CIB lacks it. The name
+// in a client's update of a transient attribute must be converted with Spelling. It is written to the
+// node_state element, and the scheduler looks up that element by its exact name.
+func Spelling(root *etree.Element, id, name string) string {
+	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
+	for _, known := range []string{document.Get(state, "uname"), NodeName(root, id)} {
+		if strings.EqualFold(known, name) {
+			return known
+		}
+	}
+	return name
+}
+
 // owner returns the element whose attribute sets can hold the name-value pair, or nil if
 // that element does not exist.
 func (p Place) owner(root *etree.Element) *etree.Element {

@@ -56,7 +56,8 @@ func (e *Engine) resolveNode(ctx context.Context, node string) (name, id string,
 	if node == "" {
 		node = self
 	}
-	id = attrs.NodeID(e.current.Load().root, node)
+	root := e.current.Load().root
+	id = attrs.NodeID(root, node)
 	if id == "" && node == self && selfID != 0 {
 		id = strconv.FormatUint(uint64(selfID), 10)
 	}
@@ -66,7 +67,7 @@ func (e *Engine) resolveNode(ctx context.Context, node string) (name, id string,
 	if id == "" {
 		return "", "", &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpModify, Msg: fmt.Sprintf("Node %q is not known to the cluster", node)}
 	}
-	return node, id, nil
+	return attrs.Spelling(root, id, node), id, nil
 }
 
 // lookupNodeID asks the messaging layer for the ID of a node that is not in the document yet.

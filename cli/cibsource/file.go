@@ -151,6 +151,7 @@ func (f *file) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	if id == "" {
 		return exit.Errorf(exit.NoSuch, "node %q is unknown", up.Node)
 	}
+	up.Node = attrs.Spelling(root, id, up.Node)
 	writes, err := attrWrites(root, up, id)
 	if err != nil {
 		return err
