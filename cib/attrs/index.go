@@ -19,6 +19,7 @@ type nodeIndex struct {
 	element *etree.Element // the node's transient_attributes element
 	sets    []*etree.Element
 	byName  map[string]location
+	ids     map[string]bool // the IDs of the nvpairs
 	// The repeated flag is set if several nvpairs have the same name. In that case, byName points to the
 	// first of them.
 	repeated bool
@@ -38,7 +39,7 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 	}
 	n := s[id]
 	if n == nil || !n.update(of) {
-		n = &nodeIndex{byName: map[string]location{}}
+		n = &nodeIndex{byName: map[string]location{}, ids: map[string]bool{}}
 		n.update(of)
 		s[id] = n
 	}
@@ -72,35 +73,42 @@ func (n *nodeIndex) update(of *etree.Element) bool {
 			return false
 		}
 		for j, was := range before {
-			if is := set.Child[j]; !document.Shared(is, was) && pairName(is) != pairName(was) {
+			if is := set.Child[j]; !document.Shared(is, was) && identify(is) != identify(was) {
 				return false
 			}
 		}
 		for j := len(before); j < len(set.Child); j++ {
-			n.add(pairName(set.Child[j]), location{i, j})
+			n.add(identify(set.Child[j]), location{i, j})
 		}
 	}
 	n.element, n.sets = of, sets
 	return true
 }
 
-func (n *nodeIndex) add(name string, at location) {
-	if name == "" {
+func (n *nodeIndex) add(nv pairIdentity, at location) {
+	if nv.name == "" {
 		return
 	}
-	first, twice := n.byName[name]
+	n.ids[nv.id] = true
+	first, twice := n.byName[nv.name]
 	n.repeated = n.repeated || twice
 	if !twice || at.set < first.set {
-		n.byName[name] = at
+		n.byName[nv.name] = at
 	}
 }
 
-func pairName(t etree.Token) string {
+type pairIdentity struct{ id, name string }
+
+// identify returns the ID and name of an nvpair, or the zero value for any other token.
+func identify(t etree.Token) pairIdentity {
 	if e, ok := t.(*etree.Element); ok && e.Tag == "nvpair" {
-		return document.Get(e, "name")
+		return pairIdentity{document.ID(e), document.Get(e, "name")}
 	}
-	return ""
+	return pairIdentity{}
 }
+
+// hasID reports whether one of the node's nvpairs has the given ID.
+func (n *nodeIndex) hasID(id string) bool { return n != nil && n.ids[id] }
 
 // pair returns the nvpair with the given name and its set, or nil.
 func (n *nodeIndex) pair(name string) (nv, set *etree.Element) {

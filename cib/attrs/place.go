@@ -203,11 +203,23 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	if first != "" {
 		return first
 	}
-	for n := 2; ; n++ { // terminates, because the document has finitely many IDs
-		if id := usual + "-" + strconv.Itoa(n); document.ByID(root, "", id) == nil {
-			return id
-		}
+	return UnusedID(root, usual)
+}
+
+// UnusedID returns an ID that neither the given element nor its descendants have. It is the usual ID if
+// possible. A new nvpair needs such an ID, because a modify request would otherwise overwrite the nvpair
+// that has the ID. That nvpair may have been renamed, or [SanitizeID] may map both names to one ID.
+func UnusedID(within *etree.Element, usual string) string {
+	return firstFreeID(usual, func(id string) bool { return document.ByID(within, "", id) != nil })
+}
+
+// firstFreeID returns the usual ID, with a number appended if that ID is taken.
+func firstFreeID(usual string, taken func(id string) bool) string {
+	id := usual
+	for n := 2; taken(id); n++ {
+		id = usual + "-" + strconv.Itoa(n)
 	}
+	return id
 }
 
 // Update builds a modify request that assigns a value to the nvpair at p. It returns the section
@@ -223,6 +235,9 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	}
 	if id == "" {
 		id = SanitizeID(setID + "-" + p.Name)
+		if p.Scope != ScopeStatus { // [writeRequests] must choose the same ID as the first release
+			id = UnusedID(root, id)
+		}
 	}
 	if name := NodeName(root, p.NodeID); name != "" {
 		p.NodeName = name // use the spelling from the CIB, which may differ in case

@@ -234,8 +234,21 @@ func (t *Table) Due() []Entry {
 // values and one for all deletions. The requests identify each attribute's node, because different
 // nodes may use the same IDs for their sets and nvpairs.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
+	return t.writes(root, list, false)
+}
+
+// WritesAsOlderRelease is like [Table.Writes], but gives a new nvpair its default ID even if that ID is
+// in use. All replicas must do so while one of them runs an older release.
+func (t *Table) WritesAsOlderRelease(root *etree.Element, list []Entry) []cib.Request {
+	return t.writes(root, list, true)
+}
+
+func (t *Table) writes(root *etree.Element, list []Entry, reusesIDs bool) []cib.Request {
 	t.init()
-	w := writeBuilder{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}
+	w := writeBuilder{
+		set: document.New("status"), gone: document.New("status"),
+		sets: map[string]*etree.Element{}, newIDs: map[[2]string]bool{}, reusesIDs: reusesIDs,
+	}
 	for _, e := range list {
 		index := t.attrIndex.node(root, e.NodeID)
 		if !e.Deleted {
@@ -275,6 +288,17 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 type writeBuilder struct {
 	set, gone *etree.Element
 	sets      map[string]*etree.Element // the sets created so far, by node, tag and ID
+	newIDs    map[[2]string]bool        // the node and ID of each nvpair created so far
+	reusesIDs bool                      // see [Table.WritesAsOlderRelease]
+}
+
+// newID returns the ID for a new nvpair.
+func (w *writeBuilder) newID(e Entry, setID string, index *nodeIndex) string {
+	id := firstFreeID(SanitizeID(setID+"-"+e.Name), func(id string) bool {
+		return !w.reusesIDs && (index.hasID(id) || w.newIDs[[2]string{e.NodeID, id}])
+	})
+	w.newIDs[[2]string{e.NodeID, id}] = true
+	return id
 }
 
 func (w *writeBuilder) addValue(e Entry, index *nodeIndex) {
@@ -299,7 +323,10 @@ func (w *writeBuilder) addValue(e Entry, index *nodeIndex) {
 		set = document.Add(document.Child(state, "transient_attributes"), tag, "id", setID)
 		w.sets[key] = set
 	}
-	document.Add(set, "nvpair", "id", cmp.Or(id, SanitizeID(setID+"-"+e.Name)), "name", e.Name, "value", e.Value)
+	if id == "" {
+		id = w.newID(e, setID, index)
+	}
+	document.Add(set, "nvpair", "id", id, "name", e.Name, "value", e.Value)
 }
 
 func sortEntries(list []Entry) {

@@ -257,8 +257,11 @@ func (n writeErrors) firstError(node string) error {
 // writeDue writes all attribute values that are due. It makes as few changes to the
 // document as possible.
 func (c *Core) writeDue() writeErrors {
-	due := c.table.Due()
-	err := c.applyAttrWrites(c.table.Writes(c.root, due), "")
+	due, writes := c.table.Due(), c.table.Writes
+	if !c.hasTerms() {
+		writes = c.table.WritesAsOlderRelease
+	}
+	err := c.applyAttrWrites(writes(c.root, due), "")
 	if err == nil {
 		return nil
 	}
@@ -268,7 +271,7 @@ func (c *Core) writeDue() writeErrors {
 		return failed
 	}
 	for _, e := range due { // write them one by one, so that one bad value does not block the others
-		if err := c.applyAttrWrites(c.table.Writes(c.root, []attrs.Entry{e}), ""); err != nil {
+		if err := c.applyAttrWrites(writes(c.root, []attrs.Entry{e}), ""); err != nil {
 			failed[e.Key] = err
 		}
 	}

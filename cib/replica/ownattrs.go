@@ -236,10 +236,16 @@ func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 			}
 		}
 	}
+	usedIDs := document.NewIndex(state)
 	for set := range document.Children(own, "") {
 		for nv := range document.Children(set, "nvpair") {
 			if name := document.Get(nv, "name"); !present[name] && !isSetByCluster(name) {
-				findOrAddChild(findOrAddChild(state, own), set).AddChild(document.Clone(nv))
+				into, restored := findOrAddChild(findOrAddChild(state, own), set), document.Clone(nv)
+				if id := document.ID(nv); usedIDs[id] != nil {
+					document.Set(restored, "id", attrs.UnusedID(into, id))
+				}
+				into.AddChild(restored)
+				usedIDs[document.ID(restored)] = restored
 				changed = true
 			}
 		}

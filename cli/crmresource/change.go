@@ -265,7 +265,7 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 			setID = attrs.HomeSet(k.root, e, c.tag, r.XMLID()+"-"+c.tag, false)
 		}
 		if id == "" {
-			id = setID + "-" + k.o.arg
+			id = attrs.UnusedID(k.root, setID+"-"+k.o.arg)
 		}
 		made = " set=" + setID
 	}

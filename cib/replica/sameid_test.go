@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import "testing"
+
+// The attributes "disk/a" and "disk:a" have the same default ID. Both must keep their values, however
+// they get into the status section.
+func TestAttributesWithSameDefaultIDStayApart(t *testing.T) {
+	for name, create := range map[string]func(w *simCluster, n *node){
+		"in one batch": func(w *simCluster, n *node) {
+			for _, name := range []string{"other", "disk/a", "disk:a"} {
+				w.setAttrOf(n, n, name, "1")
+			}
+		},
+		"in a merge": func(w *simCluster, n *node) {
+			w.isolate(n)
+			w.setAttrOf(n, n, "disk/a", "1")
+			w.setAttrOf(w.nodes[1], n, "disk:a", "1")
+			w.drain()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			w.quiet = true
+			n := w.nodes[0]
+			create(w, n)
+			w.healAndDrain()
+			w.setAttrOf(n, n, "disk/a", "2")
+			w.drain()
+			if a, b := attrOf(n, n, "disk/a"), attrOf(n, n, "disk:a"); a != "2" || b != "1" {
+				t.Errorf("the values are %q and %q, want 2 and 1", a, b)
+			}
+		})
+	}
+}
+
+// An older release overwrites the first attribute. While it is in the group, all replicas must do the
+// same, or their documents would differ.
+func TestDefaultIDIsReusedWhileOlderReleaseIsInGroup(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	w.quiet = true
+	n := w.nodes[0]
+	w.upgrade(n)
+	w.setAttrOf(n, n, "disk/a", "1")
+	w.setAttrOf(n, n, "disk:a", "1")
+	w.drain()
+	if a, b := attrOf(n, n, "disk/a"), attrOf(n, n, "disk:a"); a != "" || b != "1" {
+		t.Errorf("the values are %q and %q, want none and 1", a, b)
+	}
+}
