@@ -120,6 +120,7 @@ type storage struct {
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
 	savedSection  []byte       // that snapshot's status section; kept even if the snapshot is too old to resume from
 	savedFrom     string       // the identity of that section
+	savedNames    []string     // see savedStatus.Had
 	former        formerGrants
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket

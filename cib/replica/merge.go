@@ -106,7 +106,11 @@ func (c *Core) adoptRecord(ch choice) {
 	// Take the lostQuorum flag from the member that supplies the status section. The flag describes that
 	// section, which may be outdated if the member had lost quorum.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
-	c.record, c.section = merged, c.sync.states[ch.status].Section
+	source := c.sync.states[ch.status]
+	c.record, c.section = merged, source.Section
+	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
+		c.section = branchOf(c.section, c.tag) // other replicas have continued without this section
+	}
 }
 
 // reconcileStatus adds the other members' ticket revocations and node attributes to the status

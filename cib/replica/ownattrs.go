@@ -37,7 +37,7 @@ type ownAttrs struct {
 	Saved bool `codec:"s,omitempty"`
 	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a
 	// different section, that section counts as lacking the node's attributes, even if it has other data
-	// for the node.
+	// for the node. If it chooses an outdated branch of the same section (see [branchOf]), State wins.
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -125,6 +125,7 @@ func (c *Core) ownAttrs() *ownAttrs {
 	if c.savedSection != nil {
 		state = savedState(c.savedSection, c.node)
 		own.Saved, own.SavedFrom = state != nil, c.savedFrom
+		own.Had = c.savedNames
 	}
 	if state != nil {
 		bare := document.New("node_state", "id", document.ID(state), "uname", document.Get(state, "uname"))
@@ -167,6 +168,19 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
+// branchOf returns a new identity for a status section that a merge has chosen although it missed a
+// [term]. Both sides of a split keep the section's identity. Without a new one, a restarted replica from
+// the other side would assume that the section has everything that its snapshot has.
+func branchOf(section, seed string) string {
+	return trunkOf(section) + "+" + shortHash(section, seed)
+}
+
+// trunkOf returns the identity that a status section had when it was created; see [branchOf].
+func trunkOf(section string) string {
+	trunk, _, _ := strings.Cut(section, "+")
+	return trunk
+}
+
 // restoreAttrs copies the attributes that members reported for their own nodes into the chosen status
 // section, and reports whether it changed root. This is needed because the section comes from only one
 // of the merging partitions, and may lack the current attributes of nodes in the others.
@@ -182,18 +196,22 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		if err != nil {
 			continue // the member has no node state
 		}
-		state := nodeState(root, m.Node)
-		if st.Own.Saved && st.Own.SavedFrom == source.Section && isOnRecord(state) {
-			continue
-		}
-		if st.Own.Saved {
+		// The values from a snapshot are restored in full only if the section is another branch of the one that
+		// the snapshot was taken from. The node was then in another partition, just like a running member.
+		state, had := nodeState(root, m.Node), st.Own.Had
+		sameSection := st.Own.SavedFrom == c.section
+		if st.Own.Saved && (sameSection || trunkOf(st.Own.SavedFrom) != trunkOf(c.section)) {
+			if sameSection && isOnRecord(state) {
+				continue
+			}
 			dropKnownAttrs(own, state)
+			had = nil
 		}
 		if state == nil {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true
 		}
-		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), st.Own.Had) || changed
+		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had) || changed
 	}
 	return changed
 }

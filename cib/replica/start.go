@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -63,7 +64,7 @@ func Start(cfg Config) *Core {
 		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
 	default:
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
-		c.savedSection, c.savedFrom = saved.Status.XML, saved.Section
+		c.savedSection, c.savedFrom, c.savedNames = saved.Status.XML, saved.Section, saved.Had
 	}
 	return c
 }
@@ -83,6 +84,8 @@ type savedStatus struct {
 	Version cib.Version        `codec:"v"`
 	Status  statusPart         `codec:"s"`
 	Section string             `codec:"i,omitempty"` // the identity of the status section
+	// The Had field lists the sorted names of this node's attributes that separated members may still have.
+	Had []string `codec:"h,omitempty"`
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -95,6 +98,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Nodes:   nodesOf(c.members),
 		Version: operation.VersionOf(c.root),
 		Section: c.section,
+		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}

@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import "testing"
+
+// Node 3 is cut off, and keeps a status section that becomes outdated. The partitions merge while the
+// other cibd processes restart, so that section is chosen. Node 1 must restore the attributes that it
+// has set during the split. Otherwise its resources would be demoted or stopped.
+func TestOwnAttributesSurviveMergeWithOutdatedStatusSection(t *testing.T) {
+	withControl(t, "node 2 returns first", func(t *testing.T, late bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
+		w.setAttrOf(n, n, "pingd", "0")
+		w.setAttrOf(n, n, "deleted", "1")
+		w.drain()
+		w.isolate(cutOff)
+		w.drain()
+		w.setAttrOf(n, n, "pingd", "1000")
+		w.setAttrOf(n, n, "master-db", "100")
+		w.setAttrOf(n, n, "deleted", "")
+		w.drain()
+		restart := w.killKeepingSnapshot(n)
+		w.kill(other)
+		w.split(1)
+		w.drain()
+		if late {
+			w.start(other)
+			w.drain()
+		}
+		restart()
+		if score, ping := attrOf(cutOff, n, "master-db"), attrOf(cutOff, n, "pingd"); score != "100" || ping != "1000" {
+			t.Errorf("the values are %q and %q, want 100 and 1000", score, ping)
+		}
+		if attrOf(cutOff, n, "deleted") != "" {
+			t.Error("the deleted attribute is back")
+		}
+	})
+}
