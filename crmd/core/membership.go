@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/internal/nodes"
@@ -176,6 +177,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	if n := v.Peers.Get(v.Cfg.Self); n.Name == "" {
 		n.Name = v.Cfg.Name
 	}
+	c.nameAbsentNodes()
 	for _, n := range left {
 		v.Log(step.Warn, "node left the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "lost"))
@@ -206,6 +208,14 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		c.dc.SyncNodeStates()
 	}
 	c.warnIfNoFencing()
+}
+
+// nameAbsentNodes takes the names of absent nodes from the CIB if the ring does not know them. Fencing refers to its
+// targets by name, and would otherwise not find what this controller knows about those nodes.
+func (c *Core) nameAbsentNodes() {
+	c.view.Peers.NameAbsentNodes(func(uuid string) string {
+		return document.Get(document.ChildWith(document.Section(c.view.Root, "nodes"), "node", "id", uuid), "uname")
+	})
 }
 
 // warnIfNoFencing warns once if a two-node cluster has no fencing, because both nodes would run

@@ -27,6 +27,9 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		v.Quorum, v.Flags = 1, []string{"2Node"}
 	}
 	v.Quorate = v.TotalVotes >= v.Quorum
+	if edit, ok := viewEdits.Load(c); ok {
+		edit.(viewEdit)(&v)
+	}
 	return v
 }
 

@@ -53,5 +53,5 @@ func (l *Node) isQuorumDown() bool {
 
 // mayHaveOtherPartition reports whether some node outside the ring has neither shut down nor been fenced.
 func (l *Node) mayHaveOtherPartition() bool {
-	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !l.Record(n).ExpectedDown() })
+	return slices.ContainsFunc(l.clusterNodes(), func(n *peer.Node) bool { return !n.Ring && !l.Record(n).ExpectedDown() })
 }

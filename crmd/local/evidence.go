@@ -6,6 +6,7 @@ package local
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/beevik/etree"
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
 )
 
 // This file reads the evidence that a node fences itself. The file selffence.go explains and writes it.
@@ -40,6 +42,19 @@ const (
 func isSet(record string) bool {
 	_, err := time.ParseDuration(record)
 	return err == nil || record == recordSet
+}
+
+// clusterNodes returns the known peers, followed by the cluster nodes that only the CIB lists. Without a nodelist, the
+// ring reports only its members, so a controller that has just started knows no absent peers.
+func (l *Node) clusterNodes() []*peer.Node {
+	list := l.Peers.All()
+	for entry := range document.Children(document.Section(l.Root, "nodes"), "node") {
+		id, err := strconv.ParseUint(document.ID(entry), 10, 32)
+		if err == nil && document.Get(entry, "type") != "remote" && l.Peers.Find(messaging.NodeID(id)) == nil {
+			list = append(list, &peer.Node{ID: messaging.NodeID(id), Name: document.Get(entry, "uname")})
+		}
+	}
+	return list
 }
 
 // findRecord looks up a node's self-fencing record in the CIB's nodes section. It returns the node

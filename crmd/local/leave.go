@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/internal/nodes"
@@ -115,8 +116,12 @@ func (l *Node) continueDeparture() {
 }
 
 // hasOutlastedQuorum reports whether this node lacks quorum only because other nodes left cleanly.
-// That happens to the last nodes when a cluster is stopped one node at a time.
+// That happens to the last nodes when a cluster is stopped one node at a time. The CIB is consulted too, because a node
+// may have been lost before this controller started.
 func (l *Node) hasOutlastedQuorum() bool {
-	isLost := func(n *peer.Node) bool { return l.Record(n).Is(nodes.Lost) }
-	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.Peers.All(), isLost)
+	isLost := func(n *peer.Node) bool {
+		r := l.Record(n)
+		return r.Is(nodes.Lost) || !n.Ring && !r.ExpectedDown() && document.Get(l.NodeState(n.UUID()), "expected") == "member"
+	}
+	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.clusterNodes(), isLost)
 }

@@ -57,6 +57,8 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
+	// An earlier controller that left the watchdog armed may have retracted its record in this node's CIB only.
+	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
 	l.lease = inheritLease(c.Cfg.Lease)
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop

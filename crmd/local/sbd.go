@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
@@ -42,6 +43,7 @@ type sbdState struct {
 	answered          bool          // the executor has reported whether a program watches the SBD disks
 	watcher           string        // the value for the MailboxWatcher attribute of this node's node_state
 	slot              string        // the slot to which fence devices send this node's poison pills
+	addressed         bool          // some fence device can send a poison pill to this node
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
 	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
@@ -54,10 +56,14 @@ type sentPill struct {
 	device fencing.Device
 }
 
+// configureSBD deliberately ignores stonith-enabled. A client can request a poison pill while fencing is disabled, and
+// the DC may already have a newer configuration than this node.
 func (l *Node) configureSBD() {
 	m := &l.mailbox
-	m.wanted = l.Options.Bool("stonith-enabled") && sendsPills(document.Section(l.Root, "resources"))
-	m.longest, m.slot = 0, l.addressedSlot()
+	m.wanted = sendsPills(document.Section(l.Root, "resources"))
+	slot := l.addressedSlot()
+	m.longest, m.addressed = 0, slot != ""
+	m.slot = cmp.Or(slot, l.name) // A device may be added while this node is away.
 	if m.wanted {
 		m.longest = l.longestSBDFencing()
 	}
@@ -67,11 +73,11 @@ func (l *Node) configureSBD() {
 }
 
 // addressedSlot returns the SBD slot to which fence devices send this node's poison pills. If no device sends any, it
-// returns the node's name, because a device may be added while the node is away. If the devices use different slots, it
-// returns all of them in one string, which deliberately matches no watcher's slot.
+// returns "". If the devices use different slots, it returns all of them in one string, which deliberately matches no
+// watcher's slot.
 func (l *Node) addressedSlot() string {
 	if !sendsPills(document.Section(l.Root, "resources")) {
-		return l.name
+		return ""
 	}
 	var slots []string
 	for _, d := range slices.Concat(fencing.Levels(l.Root, fencing.Registered(l.Root, l.Now.Wall, l.name), l.name)...) {
@@ -85,7 +91,7 @@ func (l *Node) addressedSlot() string {
 		slots = append(slots, strings.ToLower(slot))
 	}
 	slices.Sort(slots)
-	return cmp.Or(strings.Join(slices.Compact(slots), " and "), l.name)
+	return strings.Join(slices.Compact(slots), " and ")
 }
 
 func (l *Node) longestSBDFencing() (longest time.Duration) {
@@ -119,7 +125,7 @@ func (l *Node) vouchTick() {
 	if !m.timerSet {
 		return
 	}
-	if m.wanted {
+	if m.wanted || l.WatchesSBD {
 		l.requestEcho()
 	}
 	l.Emit(step.Vouch{Sound: l.isSafeFromFencing(), DecidedAt: l.Now.Mono, Slot: m.slot})
@@ -134,10 +140,7 @@ func (l *Node) vouchTick() {
 func (l *Node) isSafeFromFencing() bool {
 	m := &l.mailbox
 	l.notePartitionRisk()
-	if m.wanted && !l.hasLeaseYoungerThan(maxQuorumProofAge) {
-		return false
-	}
-	return !l.fenced && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
+	return !l.fenced && l.hasLeaseYoungerThan(maxQuorumProofAge) && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
 // NoteMissedOrders records that another partition may have decided to fence this node, at any time until now, without
@@ -184,13 +187,13 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 // would send a poison pill to a target that is not known to watch the SBD disks.
 func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	m := &l.mailbox
-	if !m.wanted || f.Action == "on" {
+	if f.Action == "on" {
 		return true
 	}
-	if strings.EqualFold(f.Target, l.name) {
+	if strings.EqualFold(f.Target, l.name) { // Any device counts, because this node's CIB may not show it yet.
 		m.fencingUntil = max(m.fencingUntil, l.Now.Mono+f.Delay+f.Timeout)
 	}
-	if f.To != l.Cfg.Self || from != l.DC {
+	if !m.wanted || f.To != l.Cfg.Self || from != l.DC {
 		return true
 	}
 	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
@@ -233,16 +236,20 @@ func (l *Node) SentInVain(id string) error {
 // watches the SBD disks. Remote nodes cannot give such evidence, so they are assumed to run the sbd
 // daemon.
 func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
-	n := l.Peers.ByName(target)
-	if n == nil || !fencing.SendsPills(d.Agent) {
+	all := l.clusterNodes()
+	at := slices.IndexFunc(all, func(n *peer.Node) bool { return strings.EqualFold(n.Name, target) })
+	if at < 0 || !fencing.SendsPills(d.Agent) {
 		return nil
 	}
-	return l.checkSelfFencing(bySBD, n)
+	return l.checkSelfFencing(bySBD, all[at])
 }
+
+// usesSBDFencing reports whether the cluster itself may decide to send poison pills.
+func (l *Node) usesSBDFencing() bool { return l.mailbox.wanted && l.Options.Bool("stonith-enabled") }
 
 // mayHaveSBDRival reports whether another partition could send this node a poison pill, even if this node has quorum.
 func (l *Node) mayHaveSBDRival() bool {
-	return l.mailbox.wanted && l.whyWatchdogUnsafe() != "" && l.mayHaveOtherPartition()
+	return l.usesSBDFencing() && l.whyWatchdogUnsafe() != "" && l.mayHaveOtherPartition()
 }
 
 // isWatchingSBD reports whether the executor's latest answer names a program that watches the SBD disks.

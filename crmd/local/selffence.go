@@ -127,13 +127,15 @@ func (l *Node) writeRecord(key recordKey, value string) {
 // whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the node
 // must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check is
 // skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its armed
-// watchdog would reset it; otherwise no-quorum-policy decides.
+// watchdog would reset it; otherwise no-quorum-policy decides. The exception is SBD with no-quorum-policy=ignore, which
+// would let the node start everything although a poison pill cannot stop it.
 func (l *Node) whyNotProtected() string {
+	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {
 	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && l.isArmed():
 		return "the watchdog of " + l.name + " would reset it, because it has no quorum"
-	case !l.Quorum.Quorate:
-	case !l.isArmed() && l.isReliedOn(byWatchdog):
+	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
+	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
 		return "the other nodes rely on the watchdog of " + l.name + ", which is not armed"
 	case !l.isWatchingSBD() && l.isReliedOn(bySBD):
 		return "the other nodes rely on " + l.name + " to watch the SBD disks, which it does not"
@@ -164,7 +166,7 @@ func (l *Node) syncPeerRecords() (inUse bool) {
 
 func (l *Node) isEnabled(m method) bool {
 	if m == bySBD {
-		return l.mailbox.wanted
+		return l.usesSBDFencing()
 	}
 	return l.canUseWatchdogs()
 }

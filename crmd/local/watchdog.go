@@ -168,7 +168,11 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 		l.logWithheldFeed("this controller has restarted and has not received a join offer from the DC")
 	default:
 		w.withheld = ""
-		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono, Lease: l.usableLease()})
+		feed := step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono}
+		if timeout > 0 { // The next controller takes a stored lease as a sign that the watchdog is armed.
+			feed.Lease = l.usableLease()
+		}
+		l.Emit(feed)
 	}
 }
 
@@ -273,8 +277,10 @@ func (l *Node) releaseWatchdog() bool {
 func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 	n := l.Peers.ByName(f.Target)
 	switch {
-	case n == nil || f.Action == "on" || fencing.WatchdogWait(l.Options) == 0:
+	case f.Action == "on" || fencing.WatchdogWait(l.Options) == 0:
 		return "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
+	case n == nil:
+		return "a watchdog only resets cluster nodes, and " + f.Target + " is not in the nodelist of corosync.conf"
 	case !l.usesWatchdogFencing(f.Target):
 		return f.Target + " is not in the host list of " + f.Device
 	case l.whyWatchdogUnsafe() != "":
@@ -415,8 +421,16 @@ func (l *Node) isUnattended(n *peer.Node) bool {
 // notePartitionRisk records the current time if another partition could now be fencing this node without its knowledge.
 // It must be called for every view of the ring.
 func (l *Node) notePartitionRisk() {
-	rival := l.whyWatchdogUnsafe() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
+	rival := l.whyWatchdogUnsafe() != "" && l.isAnyNodeAbsent()
 	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {
 		l.mailbox.lastPartitionRisk = l.Now.Mono
 	}
+}
+
+// isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only the
+// members, and shows an absence only through its votes. Missing votes alone could also be those of a quorum device.
+func (l *Node) isAnyNodeAbsent() bool {
+	q := &l.Quorum
+	return slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return !n.Member }) ||
+		q.TotalVotes < q.ExpectedVotes && slices.ContainsFunc(l.clusterNodes(), func(n *peer.Node) bool { return !n.Ring })
 }

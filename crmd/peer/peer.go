@@ -37,6 +37,8 @@ type Node struct {
 	// Deprecated: The controller no longer sets this field.
 	Entered time.Duration
 
+	nameIsStored bool // Name comes from [Cache.NameAbsentNodes], and the ring has not confirmed it
+
 	// The following fields serve only the deprecated methods.
 	reportedBoot, first string
 	firstBootTime       time.Duration
@@ -121,6 +123,21 @@ func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	}
 }
 
+// NameAbsentNodes names the absent nodes for which the ring has reported no name. That happens if the nodelist has only
+// IP addresses. The function stored returns the name that the CIB has for a node ID, or "". A stored name is not used
+// while it belongs to another node, so this method must be called after each [Cache.SetView].
+func (c *Cache) NameAbsentNodes(stored func(uuid string) string) {
+	unnamed := slices.DeleteFunc(c.All(), func(n *Node) bool { return n.Ring || n.Name != "" && !n.nameIsStored })
+	for _, n := range unnamed {
+		n.Name, n.nameIsStored = "", false
+	}
+	for _, n := range unnamed {
+		if name := stored(n.UUID()); name != "" && c.ByName(name) == nil {
+			n.Name, n.nameIsStored = name, true
+		}
+	}
+}
+
 // SetView updates the cache with the ring's membership and the names in the nodelist. It returns the nodes that
 // left the ring and those that entered it.
 func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
@@ -129,7 +146,7 @@ func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 		n := c.Get(vn.ID)
 		n.Configured = true
 		if vn.Name != "" {
-			n.Name = vn.Name
+			n.Name, n.nameIsStored = vn.Name, false
 		}
 		member[vn.ID] = vn.Member
 	}

@@ -1,0 +1,106 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A viewEdit changes a quorum view before a controller receives it.
+type viewEdit func(v *messaging.QuorumView)
+
+// viewEdits maps a cluster to its viewEdit, if it has one.
+var viewEdits sync.Map
+
+// editViews applies an edit to all later quorum views of the cluster.
+func (c *cluster) editViews(edit viewEdit) {
+	viewEdits.Store(c, edit)
+	c.t.Cleanup(func() { viewEdits.Delete(c) })
+}
+
+// omitAbsentNames imitates a nodelist that has only IP addresses. A messaging daemon then learns the name of another
+// node only when that node enters its ring.
+func omitAbsentNames(v *messaging.QuorumView) {
+	for i, n := range v.Nodes {
+		if !n.Member {
+			v.Nodes[i].Name = ""
+		}
+	}
+}
+
+// omitAbsentNodes imitates a ring without a nodelist, whose quorum view lists only the members.
+func omitAbsentNodes(v *messaging.QuorumView) {
+	v.ExpectedVotes = uint32(len(v.Nodes))
+	v.Nodes = slices.DeleteFunc(v.Nodes, func(n messaging.Node) bool { return !n.Member })
+}
+
+func TestUnnamedNodeGetsNoPoisonPillAfterItRetractedItsRecord(t *testing.T) {
+	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
+		t.Run(name, func(t *testing.T) {
+			c := withSBD(t, fencedConfig(), "lrmd")
+			c.pinToNode3()
+			c.nodes[0].changeOption("maintenance-mode", "true")
+			c.runFor(5 * time.Second)
+			c.requestShutdown(2)
+			c.runFor(5 * time.Second)
+			c.editViews(edit)
+			c.coldStartWithoutNode3()
+			c.runFor(time.Minute)
+			c.nodes[0].changeOption("maintenance-mode", "false")
+			c.wantNode3Unfenced()
+		})
+	}
+}
+
+func TestColdStartRecoversFromADeadUnnamedNode(t *testing.T) {
+	forEachMethod(t, func(c *cluster) {
+		c.crash(2)
+		c.editViews(omitAbsentNames)
+		c.coldStartWithoutNode3()
+		c.waitFor("recovery", 2*time.Minute, c.allRunning)
+	})
+}
+
+func TestColdStartWithoutANodelistRecoversBySBD(t *testing.T) {
+	c := withSBD(t, fencedConfig(), "lrmd")
+	c.crash(2)
+	c.editViews(omitAbsentNodes)
+	c.coldStartWithoutNode3()
+	c.waitFor("recovery", 2*time.Minute, c.allRunning)
+}
+
+// Each half of the split has quorum and may send the other half a poison pill.
+func TestTwoNodesWithoutANodelistNeedSBDDisksDuringASplit(t *testing.T) {
+	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
+	c.twoNode = true
+	c.editViews(omitAbsentNodes)
+	for i, n := range c.nodes {
+		n.sbd.watcher = "lrmd"
+		c.boot(i)
+	}
+	c.runFor(3 * time.Minute)
+	c.wantSafeFromFencing(true, true)
+	c.deadDevice = "fence"
+	c.split(map[int]int{1: 1})
+	c.runFor(3 * time.Second)
+	c.wantSafeFromFencing(false, false)
+}
+
+// The restarted controller has never seen the other nodes, but they are waiting for its watchdog.
+func TestPossibleMigrationTargetWithoutANodelistIsResetAfterARestart(t *testing.T) {
+	c := clusterWithIdleNode3(t, "true")
+	c.editViews(omitAbsentNodes)
+	c.split(map[int]int{2: 1})
+	c.runFor(time.Second)
+	c.killCRM(2, 100*time.Millisecond)
+	if c.runFor(9 * time.Second); c.resets != 1 {
+		c.fatalf("%d resets, want 1", c.resets)
+	}
+}

@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// Fencing is enabled just after the CIB daemon of the device's node has hung. Node3 does not watch the SBD disks.
+func TestPoisonPillIsCheckedIfTheSenderMissedThatFencingIsEnabled(t *testing.T) {
+	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
+	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
+	c.runFor(5 * time.Second)
+	runner := c.nodes[1-c.dc().i]
+	c.nodes[2].sbd.watcher = ""
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="INFINITY"/>`)
+	c.pinToNode3()
+	c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set>`)
+	c.runFor(5 * time.Second)
+	runner.last["cib"] = c.now + 10*time.Second
+	c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="true"/></cluster_property_set>`)
+	c.split(map[int]int{2: 1})
+	c.wantNode3Unfenced()
+}
+
+// The CIB daemon of node3 hangs before the SBD device is added. If node3 has lost its disks, only the order tells it
+// about the poison pill.
+func TestNodeWithoutTheSBDDeviceInItsCIBNeedsDisksWhileItIsFenced(t *testing.T) {
+	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
+	for i, n := range c.nodes {
+		n.sbd.watcher = "lrmd"
+		c.boot(i)
+	}
+	c.runFor(5 * time.Second)
+	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
+	c.runFor(3 * time.Minute)
+	c.wantSafeFromFencing(true, true, true)
+	c.nodes[2].last["cib"] = c.now + 15*time.Second
+	c.deadDevice = "sbd"
+	c.modify("resources", `<primitive id="sbd" class="stonith" type="fence_sbd"><instance_attributes id="si">
+<nvpair id="si1" name="pcmk_host_list" value="node1 node2 node3"/></instance_attributes></primitive>`)
+	c.runFor(time.Second)
+	c.fenceAsOperator(2)
+	if c.runFor(3 * time.Second); len(c.fenceRuns) != 1 {
+		c.fatalf("setup: %d devices were run", len(c.fenceRuns))
+	}
+	c.wantSafeFromFencing(true, true, false)
+}
+
+// Node3 is cut off just as it stops its stack in maintenance mode, so only its own CIB has the retraction. Its stack is
+// started and stopped again before the watchdog fires. The simulation fails the test if r0 runs on two nodes.
+func TestNextControllerDoesNotTrustAnUnconfirmedRetraction(t *testing.T) {
+	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
+	c.fenceOK = func(string) bool { return false }
+	c.pinToNode3()
+	c.dc().changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	n := c.nodes[2]
+	c.isolateSilently(n, 1100*time.Millisecond) // A broken ring delivers neither messages nor writes.
+	c.writesBlockedUntil = c.now + 1200*time.Millisecond
+	n.shutDown()
+	if c.waitFor("the exit", 15*time.Second, n.hasLeft); n.lease.Until == 0 {
+		c.fatalf("setup: the first controller has disarmed the watchdog")
+	}
+	c.restartStack(2)
+	c.runFor(time.Second)
+	n.shutDown()
+	c.runFor(2 * time.Minute)
+	c.nodes[0].changeOption("maintenance-mode", "false")
+	if c.runFor(2 * time.Minute); c.resets != 1 {
+		c.fatalf("%d resets, want 1", c.resets)
+	}
+}
+
+// Node3 is cut off with an unmanaged resource, and its controller restarts before its stack is stopped.
+func TestIsolatedNodeKeepsItsSBDWatcherAfterAControllerRestart(t *testing.T) {
+	c := withSBD(t, fencedConfig(), "lrmd")
+	c.pinToNode3()
+	c.setMeta("r0", "is-managed", "false")
+	c.runFor(5 * time.Second)
+	n := c.nodes[2]
+	c.deadDevice = "fence"
+	c.split(map[int]int{2: 1})
+	c.runFor(2 * time.Second)
+	c.killCRM(2, 100*time.Millisecond)
+	c.runFor(2 * time.Second)
+	n.shutDown()
+	if c.waitFor("the exit", 2*time.Minute, n.hasLeft); n.sbd.released {
+		c.fatalf("node3 runs r0 and no longer watches the disks, but the other nodes rely on it")
+	}
+}
+
+// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its record there, so the other
+// nodes would consider it fenced by a poison pill.
+func TestNodeThatIgnoresQuorumStartsNothingWithoutItsSBDWatcher(t *testing.T) {
+	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
+	n := c.nodes[2]
+	stored := n.root
+	c.crash(2)
+	c.runFor(time.Minute)
+	c.part, n.sbd.watcher = map[int]int{2: 1}, ""
+	c.bootWithoutController(2)
+	n.root = stored
+	n.startCRM()
+	if c.runFor(2 * time.Minute); c.fenced["node1"] == 0 || c.runningOn("r0") != "" {
+		c.fatalf("fenced %v; r0 runs on %q", c.fenced, c.runningOn("r0"))
+	}
+}
