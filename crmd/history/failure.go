@@ -75,6 +75,19 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
+// KeepMonitorFailures copies from a node_state element the monitor failures after which a resource has stayed stopped.
+// The executor drops such a result when the stop cancels the monitor, but a policy such as on-fail=stop depends on it.
+func (n *Node) KeepMonitorFailures(state *etree.Element) {
+	recorded := n.recorded(state)
+	for _, r := range n.resources {
+		failure, last := recorded[r.failureID()], r.Last()
+		stopped := document.Get(last, "operation") == "stop" && !Runs(last) && sameRun(last, recorded[document.ID(last)])
+		if stopped && failure != nil && status.HistoryInterval(failure) > 0 && r.Records[r.failureID()] == nil {
+			r.Records[r.failureID()] = document.Clone(failure)
+		}
+	}
+}
+
 // follows reports whether record a describes a later operation than record b. Record b must not be pending.
 func follows(a, b *etree.Element) bool {
 	callA, _ := strconv.Atoi(document.Get(a, "call-id"))

@@ -4,6 +4,7 @@
 package history
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/beevik/etree"
@@ -25,7 +26,9 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 
 // annotate adds information for the scheduler to new records, such as the sequence number.
 // Call it before the new records replace the old ones.
-func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
+//
+// The last argument is the resource's erased history if no result has replaced it yet, and nil otherwise.
+func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
@@ -44,20 +47,34 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
 			document.Set(e, status.RoleAttr, "")
 		}
-		switch res.Op.Action {
-		case "promote", "demote":
+		if staysPromoted(res, previous, erased) {
+			document.Set(e, status.RoleAttr, status.RolePromoted.String())
+		}
+		if res.Op.Action == "promote" || res.Op.Action == "demote" {
 			inheritDigests(e, previous)
-		case "stop":
-			// An instance that was not demoted may still be promoted until the stop has succeeded.
-			if MayBePromoted(previous) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK) {
-				document.Set(e, status.RoleAttr, status.RolePromoted.String())
-			}
-		case "reload", "reload-agent":
-			if showsPromoted(previous) {
-				document.Set(e, status.RoleAttr, status.RolePromoted.String())
-			}
 		}
 	}
+}
+
+// staysPromoted reports whether an instance may have been promoted before a result that does not show its role. The
+// result's record must then carry the role, because it replaces the previous record.
+func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) bool {
+	switch res.Op.Action {
+	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":
+		return false
+	case "stop":
+		return MayBePromoted(previous) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK)
+	case "monitor":
+		return res.Op.Interval == 0 && isInconclusive(res) && erased != nil && MayBePromoted(erased.Last())
+	}
+	return MayBePromoted(previous)
+}
+
+// isInconclusive reports whether a probe has ended with a result that the scheduler reads as neither a role nor
+// "stopped".
+func isInconclusive(probe lrmd.Result) bool {
+	stopped := []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled, outcome.InvalidParam}
+	return probe.Status != lrmd.StatusPending && !probe.ShowsActive() && !slices.Contains(stopped, probe.ExitCode)
 }
 
 // WouldInherit reports whether merging a record into the stored one would leave stale attributes that change its
@@ -83,11 +100,4 @@ func inheritDigests(e, previous *etree.Element) {
 	for _, name := range status.StartedAttrs {
 		document.Set(e, status.StartedPrefix+name, document.Get(started, name))
 	}
-}
-
-// showsPromoted reports whether a record says that its instance is promoted.
-func showsPromoted(e *etree.Element) bool {
-	return document.Get(e, "operation") == "promote" ||
-		document.Get(e, "rc-code") == strconv.Itoa(int(outcome.RunningPromoted)) ||
-		status.Annotation(e, status.RoleAttr) == status.RolePromoted.String()
 }

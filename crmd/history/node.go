@@ -201,7 +201,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
-	r.annotate(res, records)
+	r.annotate(res, records, n.unconfirmed[op.Resource])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)
@@ -272,7 +272,7 @@ func IsPending(record *etree.Element) bool { return document.Get(record, "op-sta
 // one-shot operation.
 func MayBePromoted(last *etree.Element) bool {
 	if status.Annotation(last, status.RoleAttr) == status.RolePromoted.String() {
-		return true // a reload keeps the role
+		return true
 	}
 	rc := document.Get(last, "rc-code")
 	switch document.Get(last, "operation") {
@@ -328,6 +328,7 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	n.KeepLocks(state)
 	n.DropClearedFailures(state)
+	n.KeepMonitorFailures(state)
 }
 
 // restoreResult adds an operation result to the history. If an old operation record describes the

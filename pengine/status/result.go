@@ -82,6 +82,9 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	if h.followsRecoveryFrom(*lastFailure) {
 		h.clearFailures(onFail)
 	}
+	if h.inheritsPromotedRole() {
+		r.Role = RolePromoted
+	}
 	expired := h.checkExpiry()
 	old := h.exit
 	h.remap(onFail, expired)
@@ -133,6 +136,14 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	case ExecErrorFatal:
 		parent.Ban(nil, -Infinity, "operation "+h.id+" failed with a fatal error: "+h.exit.String())
 	}
+}
+
+// inheritsPromotedRole reports whether the instance was promoted before this entry's operation, which does not change
+// the role. A last_failure entry does not count, because it outlives a later demotion. See [showsFailedDemotion] for
+// stops.
+func (h *entry) inheritsPromotedRole() bool {
+	return Annotation(h.xml, RoleAttr) == RolePromoted.String() && h.task != "stop" &&
+		!strings.HasSuffix(h.id, "_last_failure_0") && h.r.Top(false).Is(Promotable)
 }
 
 // failurePolicy returns the on-fail policy of the entry's operation, and the role that the

@@ -22,8 +22,8 @@ const (
 	// SequenceAttr holds a history entry's sequence number, which shows the order in which entries
 	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
-	// RoleAttr is set on the history entry of a reload, and of a pending or failed stop. It holds the
-	// role that the clone instance may have had during that operation.
+	// RoleAttr holds the role that a clone instance may have had during an operation whose result does not show it: a
+	// reload, a simulated failure, a failed probe, or a pending or failed stop.
 	RoleAttr = "op-role"
 	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's
 	// operation began.
