@@ -87,9 +87,12 @@ func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
 	case "start", "migrate_from":
-		// Any other exit code means that the agent started nothing, because it found the parameters or this
+		// These exit codes mean that the agent started nothing, because it found the parameters or this
 		// node unsuitable.
-		return res.Status == StatusPending || res.ExitCode == outcome.OK || res.ExitCode == outcome.GenericError
+		unsuitable := []ExitCode{
+			outcome.InvalidParam, outcome.Unimplemented, outcome.InsufficientPriv, outcome.NotInstalled, outcome.NotConfigured,
+		}
+		return res.Status == StatusPending || !slices.Contains(unsuitable, res.ExitCode)
 	case "reload", "reload-agent":
 		return done && res.ExitCode == outcome.OK
 	case "monitor":

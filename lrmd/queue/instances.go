@@ -47,6 +47,22 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
+// degradedStopReason is the exit reason of a stop that answered "degraded" without a reason of its own.
+const degradedStopReason = "the agent reports that the resource is degraded, and therefore still active"
+
+// resolveDegraded replaces the exit code "active but degraded" of any action other than a monitor. Agents often pass
+// on the result of their own monitor. The code means that a stop has failed, and that any other action has succeeded.
+func resolveDegraded(res lrmd.Result) lrmd.Result {
+	switch {
+	case res.ExitCode != outcome.Degraded || res.Op.Action == "monitor":
+	case res.Op.Action == "stop":
+		res.ExitCode, res.ExitReason = outcome.GenericError, cmp.Or(res.ExitReason, degradedStopReason)
+	default:
+		res.ExitCode = outcome.OK
+	}
+	return res
+}
+
 // isUnchecked reports whether a probe's result is "not installed" or "invalid parameter". The scheduler
 // reads both as "stopped", although the agent could not check the resource.
 func isUnchecked(res lrmd.Result) bool {

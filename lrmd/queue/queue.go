@@ -312,7 +312,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
-		res = c.checkProbe(c.chooseProbe(e, res))
+		res = resolveDegraded(c.checkProbe(c.chooseProbe(e, res)))
 		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})
