@@ -124,7 +124,9 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 			return
 		}
 		then = l.withErasureNotice(l.history.Resource(rsc), then)
+		monitors := l.unansweredMonitors(l.history.Resource(rsc))
 		l.history.Forget(rsc)
+		l.trackMonitors(monitors...)
 		running := l.runningOps(rsc)
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
 			delete(l.lastRequested, rsc)
@@ -256,8 +258,7 @@ func (l *machine) prepare(op lrmd.Op) {
 		l.forgetDisplacedFailures(op.Resource)
 	}
 	if op.Interval > 0 {
-		// A later stop must cancel this monitor even if the monitor has no result yet.
-		r.Recurring[history.OpKey(op.Resource, op.Action, op.Interval)] = op
+		l.trackMonitors(op)
 	}
 	l.requestMetadata(op)
 }

@@ -103,7 +103,9 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted while it ran"))
 		}
 	}
+	monitors := l.unansweredMonitors(l.history.Resources()...)
 	l.history.Restore(kept, l.NodeState(l.uuid))
+	l.trackMonitors(monitors...)
 	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.
 	restored := keysIn(kept)
 	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// unansweredMonitors returns the resources' recurring operations whose requests are still on their way to the executor.
+// They will run even if the executor has just lost or erased its history.
+func (l *machine) unansweredMonitors(resources ...*history.Resource) (ops []lrmd.Op) {
+	for _, r := range resources {
+		if r != nil {
+			ops = slices.AppendSeq(ops, maps.Values(r.Recurring)) // any order
+		}
+	}
+	return slices.DeleteFunc(ops, func(op lrmd.Op) bool {
+		_, handed := l.unacknowledged[op.UserData]
+		return !handed
+	})
+}
+
+// trackMonitors notes recurring operations, so that a later stop cancels them even if they have no result yet.
+func (l *machine) trackMonitors(ops ...lrmd.Op) {
+	for _, op := range ops {
+		l.history.Know(op.Resource, op.Agent).Recurring[history.OpKey(op.Resource, op.Action, op.Interval)] = op
+	}
+}
