@@ -196,11 +196,7 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 			lines = append(lines, "nodeid="+strconv.FormatUint(uint64(c.NodeID), 10))
 		}
 		args := o.targetArguments(i)
-		isConfigured := func(arg string) bool {
-			v, set := own[arg]
-			return set && !strings.EqualFold(v, "dynamic")
-		}
-		if !slices.ContainsFunc(args, isConfigured) {
+		if !slices.ContainsFunc(args, c.hasFixed) {
 			for _, arg := range args {
 				own[arg] = o.Port(c.Target)
 			}
@@ -221,6 +217,23 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 		}
 	}
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
+}
+
+// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. If it does not, the device
+// may act on the same machine for every target. That is assumed of all cluster-glue plugins, because many of them ignore
+// the name that they are given.
+func (c Call) SelectsTarget(o Options, i Info) bool {
+	args := o.targetArguments(i)
+	if o.HostArgument == "" && len(args) > 0 {
+		args = []string{"plug", "port"} // Agents accept either name.
+	}
+	return !isPlugin(c.Agent) && len(args) > 0 && !slices.ContainsFunc(args, c.hasFixed)
+}
+
+// hasFixed reports whether the device's configuration gives a parameter the same value for every target.
+func (c Call) hasFixed(param string) bool {
+	v, set := c.Params[param]
+	return set && !isInternalParam(param) && !strings.EqualFold(v, "dynamic")
 }
 
 // targetArguments returns the names of the parameters that receive the target's port.

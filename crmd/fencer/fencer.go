@@ -167,9 +167,12 @@ func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 	case fence.StaticList:
 		known = o.InStatic(target)
 	case fence.DynamicList:
-		hosts, listed := f.listHosts(ctx, j)
-		if !listed {
+		hosts, err := f.listHosts(ctx, j)
+		if err != nil && j.call.SelectsTarget(o, j.info) {
 			return f.checkStatus(ctx, j)
+		}
+		if err != nil {
+			return err // Without the list, the device might switch off another machine and report success.
 		}
 		known = o.InDynamic(target, hosts)
 	case fence.StatusCheck:
@@ -212,12 +215,13 @@ func (f *Fencer) queryTimeout(j *job, action string) time.Duration {
 
 // listHosts returns the nodes that a device can fence. If a recently cached list contains the
 // target, it returns that list. Otherwise it asks the device, and falls back on an older cached
-// list if the query fails. The boolean result is false if it remains unknown whether the device
-// can fence the target.
-func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, ok bool) {
+// list if the query fails. It returns an error if it remains unknown whether the device can fence
+// the target.
+func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, err error) {
 	last, known := f.lastList(j.device)
-	if known && f.Clock.Now()-last.at < hostListTTL && j.device.Options.InDynamic(j.call.Target, last.hosts) {
-		return last.hosts, true
+	wasListed := known && j.device.Options.InDynamic(j.call.Target, last.hosts)
+	if wasListed && f.Clock.Now()-last.at < hostListTTL {
+		return last.hosts, nil
 	}
 	res := f.retry(ctx, j.device.Options.Retries("list"), f.queryTimeout(j, "list"), func(left time.Duration) (r agents.Result) {
 		call := j.call
@@ -225,11 +229,15 @@ func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, ok bool
 		hosts, r = f.Class.Hosts(ctx, call)
 		return r
 	})
-	if !succeeded(res) {
-		return last.hosts, known && j.device.Options.InDynamic(j.call.Target, last.hosts)
+	switch {
+	case succeeded(res):
+		f.keepList(j.device, hosts)
+		return hosts, nil
+	case wasListed:
+		return last.hosts, nil
 	}
-	f.keepList(j.device, hosts)
-	return hosts, true
+	return nil, resultError(res, "device %s did not list its nodes, and has no pcmk_host_list to rely on: %s",
+		j.device.ID, describeResult(res))
 }
 
 func (f *Fencer) lastList(d fencing.Device) (hostList, bool) {
