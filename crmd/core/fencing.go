@@ -5,6 +5,7 @@ package core
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/crmd/alerts"
@@ -45,7 +46,9 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
 	e = v.VetFencing(e) // The result may be stale if this node was away while it was in transit.
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
-	news := v.Fences.Record(v.Now.Mono, e)
+	// While this node was isolated, it may have given up on its own fencing. It must react if the device succeeds after all.
+	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
+	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {
 		return
 	}
@@ -72,7 +75,9 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	if c.dc != nil {
 		c.dc.OnFenced(e)
 	}
-	c.node.OnFenced(e)
+	if !e.Back {
+		c.node.OnFenced(e)
+	}
 	c.handOver()
 }
 

@@ -46,6 +46,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	case m.FenceManual != nil:
 		c.view.Log(step.Warn, "an administrator has confirmed that a node is down",
 			"target", m.FenceManual.Target, "client", m.FenceManual.Client)
+		c.view.Fences.NoteConfirmation(m.FenceManual.Target)
 		if c.dc != nil {
 			c.dc.OnFenceManual(m.FenceManual)
 		}

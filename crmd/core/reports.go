@@ -37,7 +37,7 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
 	if n == nil {
-		if name := v.Remote(e.Target); name != "" && succeeded && e.Action != "on" {
+		if name := v.Remote(e.Target); name != "" && succeeded && !e.Back && e.Action != "on" {
 			v.Nodes.Get(name).Fence(nodes.Report{Event: e}, v.Now.Mono)
 		}
 		return e

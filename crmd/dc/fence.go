@@ -347,7 +347,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 		}
 		return
 	}
-	if n == nil {
+	if n == nil && !e.Back {
 		f.onNonPeerFenced(e)
 		return
 	}

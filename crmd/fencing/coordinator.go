@@ -124,7 +124,9 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
 	if e, ended := c.log.endOf(req.ID); ended {
-		m.event(e) // The sender has missed the result, so repeat it.
+		// The sender has missed the result, so repeat it. The result may be old, so no node must act on it.
+		e.Back = e.State == StateSuccess
+		m.event(e)
 		return out
 	}
 	if r := c.findRequest(req.ID); r != nil {
@@ -343,8 +345,10 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
-			if other.waits && other.levels[0].currentStep().device.ID == o.device {
-				other.postponeLevel() // The device that timed out would probably hang for this waiting operation too.
+			// The device that timed out would probably hang for a waiting operation too. A step that restores power
+			// has no alternative, so it still gets its turn.
+			if other.waits && other.levels[0].currentStep().device.ID == o.device && !other.levels[0].currentStep().lenient {
+				other.postponeLevel()
 			}
 		}
 	}

@@ -40,7 +40,8 @@ type Event struct {
 	// Joined is set if the request shares the operation of an earlier request.
 	//
 	// Back is set if the operation succeeded, but the target rebooted and returned before
-	// the device answered. The target may therefore be running.
+	// the device answered. The target may therefore be running. Back is also set if a success is
+	// repeated for its requester, because the target may have returned since.
 	Abandoned, Joined, Back bool
 	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
@@ -126,6 +127,8 @@ type Log struct {
 	switchOns []switchOn
 	// results holds the latest results, so that a repeated request is answered and not executed again.
 	results []Event
+	// confirmed holds the lowercase names of the nodes that an administrator has confirmed to be down.
+	confirmed []string
 	// beforeShutdown holds the IDs of the pending operations that were announced before their target shut down.
 	beforeShutdown map[string]bool
 	// lastPredatesGap stores the result of [Log.PredatesMissedQuorum] for each target's latest successful fencing.
@@ -165,9 +168,10 @@ func (l *Log) Ended(a Answer) {
 	}
 }
 
-// Outdate marks all device results received so far for a target as out of date. Call it when the
-// target may be alive again. An empty target means all nodes.
+// Outdate marks all device results and confirmations received so far for a target as out of date. Call it
+// when the target may be alive again. An empty target means all nodes.
 func (l *Log) Outdate(target string) {
+	l.dropConfirmations(target)
 	l.reported = withoutSuccesses(l.reported, target)
 	if target != "" {
 		l.own = withoutSuccesses(l.own, target) // With no target, own runs stay; the DC checks their boot IDs.
@@ -312,6 +316,13 @@ func (l *Log) endOf(id string) (Event, bool) {
 		return l.history[at], true
 	}
 	return Event{}, false
+}
+
+// Overrules reports whether e is the success of an operation that this log shows as failed. The two sides of a
+// partition can end the same operation differently.
+func (l *Log) Overrules(e Event) bool {
+	known, ended := l.endOf(e.ID)
+	return ended && known.State == StateFailed && e.State == StateSuccess
 }
 
 // HasResult reports whether an operation is known to have succeeded or failed.

@@ -5,19 +5,23 @@ package view
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
 // VetFencing marks a successful fencing as withdrawn if the target may have rejoined the cluster unnoticed. That is
-// possible if the target is absent, and other nodes may have had quorum without this node since the fencing was
-// ordered. Any other event is returned unchanged.
+// possible if other nodes may have had quorum without this node since the fencing was ordered. It also withdraws
+// an administrator's confirmation that has lapsed. Any other event is returned unchanged.
 //
-// The check applies only if some fence device leaves its targets running. The other nodes had to fence this node before
+// A device's result is checked only if some fence device leaves its targets running. The other nodes had to fence this node before
 // they started anything, and any other kind of device would have ended this controller.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
-	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.isPresent(e.Target) ||
+	if c.Fences.IsLapsed(e) {
+		return e.Lapsed()
+	}
+	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.canVerify(e) ||
 		!slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return e
 	}
@@ -27,6 +31,14 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	e.State, e.Cause = fencing.StateFailed, string(fencing.Withdrawn)
 	e.Why = "the device succeeded, but " + e.Target + " may have rejoined another partition since then"
 	return e
+}
+
+// canVerify reports whether this node can tell if a successful fencing still holds. A present target shows by its boot
+// ID whether it has rebooted, but not whether another partition has unfenced it. The target itself always believes the
+// result, because the other nodes rely on it to stop its resources. A result that has Back set
+// makes no claim about a present target.
+func (c *Cluster) canVerify(e fencing.Event) bool {
+	return c.isPresent(e.Target) && (e.Back || !c.HasCutOff(e) || strings.EqualFold(e.Target, c.Cfg.Name))
 }
 
 // isPresent reports whether a node has a controller in the group, or is a remote node that is connected to a member.

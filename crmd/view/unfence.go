@@ -50,7 +50,7 @@ func (c *Cluster) WasLastCutOff(name string) bool {
 // client's "on" request for an absent target does not prove that. It stops at the first level that works, which may be
 // just a power switch.
 func (c *Cluster) EndsCutOff(e fencing.Event) bool {
-	return e.Action == "on" && e.State == fencing.StateSuccess &&
+	return e.Action == "on" && e.State == fencing.StateSuccess && !e.Back &&
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/local"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A node is isolated while it is being fenced, and ends its own copy of the operation as failed. It is a member
+// again when the device reports that it has cut the node off.
+func TestTargetReactsToAFencingThatItConsideredFailed(t *testing.T) {
+	c, dc, _, host := idleDCCluster(t)
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	c.fenceAnswerDelay = 20 * time.Second
+	c.failures["r0 stop "+host.name] = 1
+	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="`+host.name+`" score="-INFINITY"/>`)
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[host.name] > 0 })
+	clear(c.failures)
+	c.split(map[int]int{host.i: 1})
+	c.runFor(5 * time.Second)
+	c.heal()
+	c.runFor(2 * time.Minute)
+	if host.lrm.active["r0"] || !errors.Is(host.exited, local.ErrFenced) {
+		c.fatalf("%s ignores its fencing; it runs %v, and r0 was recovered on %s", host.name, host.lrm.active, c.runningOn("r0"))
+	}
+}
+
+// The DC is isolated while it waits for a slow device. The other nodes complete the operation, and the target reboots
+// and runs r0 again. The DC returns, keeps its role and then receives its own device's answer.
+func TestReturningDCDoesNotApplyOldFencingToAMember(t *testing.T) {
+	c, dc, _, host := idleDCCluster(t)
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	c.fenceAnswerDelay = 50 * time.Second
+	c.failures["r0 stop "+host.name] = 1
+	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="`+host.name+`" score="-INFINITY"/>`)
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[host.name] > 0 })
+	clear(c.failures)
+	c.fenceAnswerDelay = 0
+	c.split(map[int]int{dc.i: 1})
+	c.runFor(5 * time.Second)
+	c.crash(host.i)
+	c.runFor(5 * time.Second)
+	c.nodes[(dc.i+1)%3].write(0, func(o *simNode) (cib.Version, error) {
+		return o.apply(cib.Request{Op: cib.OpModify, Section: "constraints", Data: []byte(`<rsc_location id="at" score="1000"/>`)})
+	})
+	c.bootBeside(host)
+	c.heal()
+	c.runFor(3 * time.Minute) // The simulation fails the test if r0 starts while it runs on the target.
+	if !c.allRunning() {
+		c.fatalf("the resources were not recovered")
+	}
+}
+
+// A client's node is isolated and misses the result of the client's request. The target is fenced, reboots and runs
+// r0 again. The client's node then returns and repeats the request, and the DC repeats the result.
+func TestRepeatedResultDoesNotApplyToTheReturnedTarget(t *testing.T) {
+	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 5, "stop")
+			dc := c.dc()
+			client, host := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
+			c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
+			c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="`+client.name+`" score="-INFINITY"/>`)
+			c.prefer(host)
+			c.runFor(5 * time.Second)
+			for _, n := range c.nodes {
+				if n != dc && n != client {
+					c.killCRM(n.i, 100*time.Millisecond) // The client's node becomes the next DC.
+					c.runFor(5 * time.Second)
+				}
+			}
+
+			client.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off", Timeout: 2 * time.Minute})
+			c.runFor(50 * time.Millisecond)
+			c.split(map[int]int{client.i: 1})
+			c.runFor(900 * time.Millisecond)
+			c.deadDevice = "fence" // The isolated node cannot reach the device.
+			c.waitFor("the isolated node's attempt", time.Minute, func() bool { return c.fenceRuns[len(c.fenceRuns)-1].Run.To == client.id })
+			c.deadDevice = ""
+			c.runFor(5 * time.Second)
+			c.crash(host.i)
+			c.runFor(10 * time.Second)
+			if clears {
+				dc.handleEvent(step.ClearFencing{Token: 7778})
+			}
+			c.bootBeside(host)
+			c.heal()
+			c.runFor(time.Minute)
+			if err, answered := client.replies[7777]; !answered || err != nil {
+				c.fatalf("the client was not told of the success: %v", err)
+			}
+			if !host.crm {
+				c.fatalf("the new boot of %s has left the cluster: %v", host.name, host.exited)
+			}
+
+			dc.shutDown()
+			c.waitFor("the next DC", time.Minute, func() bool { return c.dc() == client && c.isIdle() })
+			before := c.fenced[host.name]
+			c.split(map[int]int{host.i: 1})
+			host.delayRingInput(time.Hour) // The node hangs, so it does not stop its resources.
+			c.restartStack(dc.i)
+			c.runFor(time.Minute)
+			c.wantFencings(host.name, before+1)
+		})
+	}
+}

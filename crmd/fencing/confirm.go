@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"strings"
+)
+
+// An administrator's confirmation that a node is down is a statement about one moment. The DC turns it into a result,
+// but a DC that was paused may do so much later. Every node therefore notes the administrator's own message, and accepts
+// the result only if the target cannot have returned in between; see [Log.Outdate].
+
+// NoteConfirmation records that an administrator has just confirmed that a node is down.
+func (l *Log) NoteConfirmation(target string) {
+	l.dropConfirmations(target)
+	l.confirmed = append(l.confirmed, strings.ToLower(target))
+	l.confirmed = slices.Delete(l.confirmed, 0, max(len(l.confirmed)-MaxHistory, 0))
+}
+
+// dropConfirmations forgets the confirmation for a target. An empty target means all nodes.
+func (l *Log) dropConfirmations(target string) {
+	l.confirmed = slices.DeleteFunc(l.confirmed, func(name string) bool { return target == "" || strings.EqualFold(name, target) })
+}
+
+// IsLapsed reports whether e accepts an administrator's confirmation that may no longer hold.
+func (l *Log) IsLapsed(e Event) bool {
+	return e.Manual() && e.State == StateSuccess && !slices.Contains(l.confirmed, strings.ToLower(e.Target))
+}
+
+// Lapsed returns the failure that replaces the result of a confirmation that may no longer hold.
+func (e Event) Lapsed() Event {
+	e.State, e.Cause = StateFailed, string(Withdrawn)
+	e.Why = "the cluster changed before it accepted the confirmation; confirm again if the node is still down"
+	return e
+}

@@ -1,0 +1,25 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"testing"
+	"time"
+)
+
+// Two nodes share their power strips. One node's reboot waits for a strip that times out on the other node's outlet.
+func TestRebootRestoresPowerAfterAnotherOperationTimesOut(t *testing.T) {
+	runners := []Runner{{Name: "node1"}}
+	c := NewLog().Coordinator(ids("run"))
+	answer := func(r Run, cause Cause) []Run {
+		return c.Answered(0, time.Time{}, Answer{ID: r.ID, OK: cause == "", Cause: cause}, runners).Runs
+	}
+	offA := c.Start(0, time.Time{}, Request{ID: "1", Target: "node2", Action: "reboot"}, parseLevels("a,b"), runners).Runs[0]
+	offB := answer(offA, "")[0]
+	other := c.Start(0, time.Time{}, Request{ID: "2", Target: "node3", Action: "reboot"}, parseLevels("a,b"), runners).Runs[0]
+	answer(offB, "")
+	if next := answer(other, TimedOut); len(next) != 1 || next[0].Device.ID != "a" || next[0].Action != "on" {
+		t.Errorf("got %+v, want the power of node2 to be restored with device a", next)
+	}
+}
