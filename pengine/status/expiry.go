@@ -34,6 +34,8 @@ func (h *entry) checkExpiry() bool {
 			}
 			if unexpired != 0 && c.Now.Before(due) {
 				c.recheck(due)
+			} else if isLast && r.ReconnectMS > 0 && c.IsRunByQuorate() {
+				c.recheck(ran.Add(limit + time.Second)) // the fail count may have been lost with the status section
 			}
 		}
 	}
@@ -48,8 +50,8 @@ func (h *entry) checkExpiry() bool {
 			clear = "reconnect interval is set"
 		}
 	}
-	if !expired && isLast && h.isFailureOfFormerHolder() {
-		expired, clear = true, "another node holds the connection"
+	if !expired && isLast && h.isPastConnectionFailure() {
+		expired, clear = true, "the remote node has been connected again"
 	}
 	if !expired && isLast && h.paramsChanged() {
 		clear = "resource parameters have changed"
@@ -73,22 +75,20 @@ func (h *entry) checkExpiry() bool {
 }
 
 // waitsForFencing reports whether this failure of a remote connection resource cannot expire yet,
-// because the remote node has to be fenced first.
+// because the remote node has to be fenced first. A node that is absent needs no fencing.
 func (h *entry) waitsForFencing() bool {
 	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
 		return false
 	}
 	n := h.c.FindNode(h.r.ID)
-	return n != nil && !n.RemoteFenced && !h.wasClearedBefore()
+	return n != nil && !n.RemoteFenced && !n.RemoteAbsent && !h.wasRestarted()
 }
 
-// wasClearedBefore reports whether this connection failure has already expired and been cleared. That
-// is the case if its fail count is gone and the connection has been recovered since. The DC leaves such
-// a failure in the history as long as any member runs Quorate's first release. The leftover entry must
-// not cause the remote node to be fenced again.
-func (h *entry) wasClearedBefore() bool {
+// wasRestarted reports whether the connection has been recovered on the same node since this failure.
+// For compatibility, the result is always false for a CIB that comes from Pacemaker.
+func (h *entry) wasRestarted() bool {
 	last := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_0")
-	if count, _ := h.c.FailCount(h.n, h.r, FailAll, h.xml); count != 0 || last == nil || !h.c.IsRunByQuorate() {
+	if last == nil || !h.c.IsRunByQuorate() {
 		return false
 	}
 	restarted := document.Get(last, "operation") == "start" && NewerOp(last, h.xml) > 0

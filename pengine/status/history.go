@@ -90,6 +90,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	saved := r.Role
 	r.Role = RoleUnknown
 	SortOps(ops)
+	ops = c.withoutFailuresOfDepartedHolder(r, n, ops)
 	if c.hasLostConnectionToPeer(r, n, ops) {
 		ops, r.Role = nil, RoleStopped
 		r.DanglingMigrations = append(r.DanglingMigrations, n)

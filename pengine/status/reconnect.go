@@ -92,19 +92,34 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 	return false
 }
 
-// isFailureOfFormerHolder reports whether the entry is an outdated monitor failure of a remote
-// connection. The failure is outdated if this node has since stopped the connection and another node
-// now runs it successfully. A cluster node records such a failure while it is isolated, so the remote
-// node is not at fault. Without this check, a reconnect_interval would cause the remote node to be
-// fenced.
-func (h *entry) isFailureOfFormerHolder() bool {
+// isPastConnectionFailure reports whether the entry is a failure of a remote connection that has been
+// started again since, on this node or on another one. With a reconnect_interval, such a failure would
+// otherwise cause the remote node to be fenced. It remains in the history if the reconnect_interval was
+// added later, if a member runs Quorate's first release, or if this node recorded it while it was isolated.
+//
+// Failed starts and probes are left to expire, because they only keep the connection off this node.
+func (h *entry) isPastConnectionFailure() bool {
 	c, r := h.c, h.r
-	return r.ReconnectMS > 0 && h.intervalMS > 0 && c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
+	if r.ReconnectMS == 0 || h.task == "start" || IsProbe(h.task, h.intervalMS) {
+		return false
+	}
+	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
+}
+
+// withoutFailuresOfDepartedHolder drops the entries before the last stop from the sorted history of a
+// connection with a reconnect_interval, if node n has stopped the connection and shut down. Nothing can
+// clear a failure on such a node, so the failure would keep the connection stopped until n returns.
+func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*etree.Element) []*etree.Element {
+	if r.ReconnectMS == 0 || n.Online && !n.Pending || n.Unclean || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, n) {
+		return ops
+	}
+	_, stop := findLastStartAndStop(ops)
+	return ops[max(stop, 0):]
 }
 
 // hasLostConnectionToPeer reports whether another cluster node has taken over a remote connection that
 // failed on node n. The sorted history on n must end with a failed monitor, optionally followed by a
-// pending stop. As with [entry.isFailureOfFormerHolder], the remote node is not at fault. The
+// pending stop. As with [entry.isPastConnectionFailure], the remote node is not at fault. The
 // connection only has to be stopped on n.
 func (c *Cluster) hasLostConnectionToPeer(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !r.Is(IsConnection) || r.Launcher != nil || !n.Online || n.Unclean || n.Maintenance {
