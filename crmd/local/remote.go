@@ -38,6 +38,9 @@ const (
 	minSilenceLimit     = 3 * time.Second  // the minimum wait after a session ends, as this node may have been paused
 )
 
+// reattachAfter is the pause before a new attempt to reach a remote node whose failure is ignored.
+const reattachAfter = 10 * time.Second
+
 const timerRemote = "remote " // followed by the name of the remote node
 
 var errNotConnected = errors.New("the remote node is not connected")
@@ -159,7 +162,7 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 		l.Log(step.Warn, "a remote node does not answer; reconnecting", "node", r.name, "silent", ev.For)
 		l.setSilenceTimer(r, ev.For)
 	case step.RemoteLost:
-		l.onConnectionLost(r, ev.Err.Error(), ev.Taken)
+		l.onUnreachable(r, ev.Err.Error(), ev.Taken)
 	case step.RemoteLeaves:
 		l.drainRemote(r)
 	}
@@ -268,9 +271,50 @@ func (l *Node) onMachineTimer(timer string) {
 		return
 	}
 	name, ok := strings.CutPrefix(timer, timerRemote)
-	if r := l.remotes[name]; ok && r != nil && !r.live && !r.leaving {
-		l.onConnectionLost(r, "no answer from "+name+" in time", false)
+	switch r := l.remotes[name]; {
+	case !ok || r == nil || r.live:
+	case r.leaving:
+		l.ensureAttached(name)
+	default:
+		l.onUnreachable(r, "no answer from "+name+" in time", false)
 	}
+}
+
+// onUnreachable handles a remote node with which no session can be established. While the connection is in
+// maintenance, that is not a failure. The node is only disconnected, and is fenced later if it cannot be connected
+// again. A recorded failure would get it fenced even if it had long been back.
+func (l *Node) onUnreachable(r *remote, why string, taken bool) {
+	if len(r.held) == 0 && !taken && !l.heldElsewhere(r) && l.isSparedByMaintenance(r) {
+		l.Log(step.Warn, "remote node lost during maintenance; disconnecting it", "node", r.name, "why", why)
+		l.disconnect(r)
+		return
+	}
+	l.onConnectionLost(r, why, taken)
+	if op, ok := l.monitorOf(r.name); ok && strings.EqualFold(op.Params["CRM_meta_on_fail"], "ignore") {
+		// The DC will not restart the connection, and the node's resources are not monitored without a session.
+		l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + reattachAfter})
+	}
+}
+
+// isSparedByMaintenance reports whether the connection to a remote node is in maintenance, and a failure would lead to
+// fencing. If fencing is disabled, the failure is harmless, whereas the scheduler would disregard the history of a
+// disconnected remote node.
+func (l *Node) isSparedByMaintenance(r *remote) bool {
+	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
+		return false
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return false
+	}
+	n := c.FindNode(r.name)
+	return n != nil && n.Connection != nil && n.Connection.Is(status.InMaintenance)
+}
+
+// disconnect stops the connection to a remote node without a failure, and leaves the node's resources running.
+func (l *Node) disconnect(r *remote) {
+	l.detachBeforeAction(r.name, "stop")
+	l.stopConnection(r.name)
 }
 
 // onConnectionLost records the failure of a remote connection resource at once, because the next
@@ -358,8 +402,7 @@ func (l *Node) drainRemote(r *remote) {
 			} else if value.True(n.Attrs["maintenance"]) {
 				r.releasedBy = r.name
 			}
-			l.detachBeforeAction(r.name, "stop")
-			l.stopConnection(r.name)
+			l.disconnect(r)
 			return
 		}
 	}
