@@ -211,9 +211,19 @@ func (t *transitions) onAck(a *wire.Ack) {
 	if r == nil || r.flights[id] == nil {
 		return
 	}
-	if !a.OK {
-		t.abandonAction(r.actions[id], a.Why)
-		return
+	switch action := r.actions[id]; {
+	case !a.OK:
+		t.abandonAction(action, a.Why)
+	case leavesRecord(action):
+		// Only its record proves that an operation has succeeded. An older release acknowledges a canceled
+		// operation without an error.
+		t.abandonAction(action, "the operation ended without a result")
+	default:
+		t.confirm(id, false, false, false)
 	}
-	t.confirm(id, false, false, false)
+}
+
+// leavesRecord reports whether a node records the result of an action in the CIB.
+func leavesRecord(a *graph.Action) bool {
+	return a.Operation != history.Cancel && a.Operation != "lrm_delete" && a.Operation != "delete"
 }

@@ -63,6 +63,7 @@ var mutants = map[string][]edit{
 	"stops-wait-in-the-queue":    {ignoreQueueing},
 	"refresh-cancels-a-queued-stop": {
 		{"crmd/local/record.go", `"the operation was canceled"`, `map[bool]string{false: $0}[MUTANT]`},
+		{"crmd/dc/fire.go", "case leavesRecord(action)", "$0 && !MUTANT"},
 		{"pengine/sched/unknown.go", "awaitRelatedProbes() {", "$0\nif MUTANT { return }"},
 	},
 	"infinite-priority-and-failed-fencing": {

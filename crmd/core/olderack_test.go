@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// A node of release 70c3bf3 acknowledges a canceled operation as if it had succeeded.
+func TestStopCanceledByOlderNodeIsNotASuccess(t *testing.T) {
+	const monitor = `<op id="r1m"`
+	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
+	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()
+	older, acknowledged := c.nodes[0], false
+	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
+		if from == older && m.Ack != nil && m.Ack.Why == "the operation was canceled" {
+			m.Ack.OK, m.Ack.Why, acknowledged = true, "", true
+		}
+		return false
+	}
+
+	// The stop of r1 is still in the executor's queue when the refresh cancels it.
+	c.modify("constraints", `<rsc_order id="r0-then-r1" first="r0" then="r1"/>`+
+		`<rsc_location id="ban" rsc="r0" node="node1" score="-INFINITY"/>`+
+		`<rsc_location id="l0" rsc="r0" node="node2" score="1000"/>`)
+	c.runFor(time.Second)
+	c.startRefresh("r1")
+
+	c.waitFor("r0 to stop", time.Minute, func() bool { return !older.lrm.active["r0"] })
+	if !acknowledged {
+		c.fatalf("no operation was canceled")
+	}
+	if older.lrm.active["r1"] {
+		c.fatalf("r0 was stopped while r1, which needs it, was running")
+	}
+	c.wantR0On("node2")
+}
