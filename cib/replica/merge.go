@@ -114,16 +114,17 @@ func (c *Core) adoptRecord(ch choice) {
 }
 
 // reconcileStatus adds the other members' ticket revocations and node attributes to the status
-// section that the synchronization chose. It reports whether the merged document differs from the
-// document of the member that sent the configuration.
+// section that the synchronization chose, and removes the node states that are outdated. It reports
+// whether the merged document differs from the document of the member that sent the configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged
 	}
 	source := c.sync.states[ch.status]
 	revoked := c.revokeEndedGrants(root, source)
+	dropped := c.dropOutdatedStates(root, source)
 	restored := c.restoreAttrs(root, source)
-	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
+	return revoked || dropped || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }
 
 // setMergedVersion sets the version of a merged document, so that two different documents never have

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// Node 2 reboots and joins node 1, which has the only status section. If the cluster has continued
+// without node 1, the nodes that the section shows as down may be running resources.
+func TestOutdatedStatusSectionShowsNoOtherNodeAsDown(t *testing.T) {
+	const states = `<status>
+		<node_state id="1" expected="down"/>
+		<node_state id="2" expected="member"/>
+		<node_state id="3" expected="down"/>
+		<node_state id="connected" remote_node="true" in_ccm="true" absent="false"/>
+		<node_state id="disconnected" remote_node="true" in_ccm="false" absent="false"/>
+		<node_state id="absent" remote_node="true" in_ccm="false" absent="true"/>
+	</status>`
+	withControl(t, "node 1 misses a term", func(t *testing.T, misses bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		first, second, third := w.nodes[0], w.nodes[1], w.nodes[2]
+		w.crash(third)
+		w.request(first, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(states)})
+		w.drain()
+		w.isolate(first)
+		w.drain()
+		want := []string{"1", "2", "3", "connected", "disconnected", "absent"}
+		if misses {
+			w.start(third)
+			w.drain()
+			want = []string{"1", "2", "connected"}
+		}
+		w.crash(second)
+		w.part[second.id] = w.part[first.id]
+		w.start(second)
+		w.drain()
+		for _, n := range w.nodes[:2] {
+			var got []string
+			for state := range document.All(n.core.Root(), "node_state") {
+				got = append(got, document.ID(state))
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("node %d has the states %q, want %q", n.id, got, want)
+			}
+		}
+	})
+}
