@@ -136,7 +136,7 @@ func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messag
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
 		other := s[o].Record
-		return sameCluster(own.Voters, other.Voters) || own.Written.Term.compare(other.Written.Term) <= 0
+		return sameCluster(own.Voters, other.Voters) || own.Written.Term.compare(other.lastWriteTerm()) <= 0
 	})
 }
 

@@ -72,6 +72,9 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
+	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write gets
+	// no [stamp], because it must not outrank an absent replica's acknowledged weak writes.
+	Repeated term `codec:"rp" json:"repeated,omitzero"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
@@ -154,6 +157,14 @@ func (m Mark) Doubted() Mark {
 // established an election [term] with it since.
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
+}
+
+// lastWriteTerm returns the [term] of the latest write with quorum, even if that write changed nothing.
+func (r *record) lastWriteTerm() term {
+	if r.Repeated.compare(r.Written.Term) > 0 {
+		return r.Repeated
+	}
+	return r.Written.Term
 }
 
 // countChange records one configuration change made by a group.

@@ -194,11 +194,15 @@ func (c *Core) stampWeak() {
 	c.auth.stamped = true
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether it gave the
-// document a new [stamp]. Such a write may repeat a change that was first made without quorum. Now that
-// the change is being acknowledged, it needs a stamp so that a merge does not discard it. In a major
-// [term] no stamp is needed, because that term protects the whole document.
+// stampUnchanged handles a configuration write that changed nothing, and reports whether the record
+// must be stored. Such a write may repeat a change that was first made without quorum. Now that
+// the change is being acknowledged, it needs a [stamp] so that a merge does not discard it. A major
+// [term] protects the whole document, so the record only notes that term (see record.Repeated).
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
+	if c.auth.established && c.auth.standing == standingMajority && c.record.lastWriteTerm() != c.auth.term {
+		c.record.Repeated = c.auth.term
+		return true
+	}
 	needed := !c.auth.stamped && c.auth.established && c.standingOf(origin) == standingQuorum
 	if needed {
 		c.stampWrite(origin)
