@@ -18,12 +18,13 @@ import (
 // countdown, or stops it with some drivers, and the software watchdog dies with the process. The executor
 // therefore records the reset deadline at each feed, and the next executor enforces it.
 //
-// The record also shows whether the controller uses the watchdog. If it does, the next executor must not
-// feed the watchdog for SBD alone while the controller is silent.
+// The record also holds the deadlines of the controller and of the SBD watcher. The next executor continues
+// both, so that a restart neither postpones a reset nor brings it forward.
 
 const (
-	// deadlineFile holds two numbers, both in nanoseconds: the time since boot at which the watchdog will
-	// expire, and the watchdog timeout that the controller requested.
+	// deadlineFile holds four numbers in nanoseconds: the time since boot at which the watchdog will expire,
+	// the watchdog timeout that the controller requested, the controller's deadline and the SBD watcher's
+	// deadline. If the last two are missing, both deadlines count as expired.
 	deadlineFile = "/run/quorate-watchdog-deadline"
 	// deviceHeadStart is how long after the deadline the executor waits before it resets the machine. The
 	// delay lets the watchdog device do so first.
@@ -37,7 +38,9 @@ const (
 // recordDeadlineLocked updates deadlineFile, or removes it if the watchdog is not armed.
 func (g *Guard) recordDeadlineLocked() {
 	path := g.Paths.Abs(deadlineFile)
-	if g.deadline == 0 || overwrite(path, fmt.Sprintf("%020d %020d", g.deadline, g.claims[controllerUser].timeout)) != nil {
+	controller := g.claims[controllerUser]
+	text := fmt.Sprintf("%020d %020d %020d %020d", g.deadline, controller.timeout, controller.deadline, g.claims[sbdUser].deadline)
+	if g.deadline == 0 || overwrite(path, text) != nil {
 		_ = os.Remove(path) // An outdated deadline would reset a healthy node.
 	}
 }
@@ -61,21 +64,21 @@ func (g *Guard) inheritDeadline() (exit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if this fails, so does the parsing
-	var due, asked time.Duration
-	_, err := fmt.Sscanf(string(text), "%d %d", &due, &asked)
+	var due time.Duration
+	var old claims
+	fields, _ := fmt.Sscanf(string(text), "%d %d %d %d",
+		&due, &old[controllerUser].timeout, &old[controllerUser].deadline, &old[sbdUser].deadline)
 	now := g.Clock.Now()
-	if err != nil || due <= 0 || now > due+maxOverdue {
+	if fields < 2 || due <= 0 || now > due+maxOverdue {
 		return g.closeWatchdog
 	}
-	if _, err := os.Stat(g.Paths.Abs(stateFile)); asked == 0 && errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(g.Paths.Abs(stateFile)); old[controllerUser].timeout == 0 && errors.Is(err, fs.ErrNotExist) {
 		// The watchdog was armed only for SBD, and the cluster does not rely on this node's SBD watcher.
 		// Disarm it, because the new watcher may not start before the deadline.
 		g.disarmForSBDLocked()
 		return g.closeWatchdog
 	}
-	// Treat the controller's deadline as expired, so that nothing feeds the watchdog until the controller
-	// does.
-	g.deadline, g.claims[controllerUser] = due, claim{timeout: asked}
+	g.deadline, g.claims = due, old // The SBD deadline has no effect unless createWatcher resumes the watcher.
 	timer := g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
 	return func() {
 		timer.Stop()

@@ -272,9 +272,12 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 		g.watcher.Resume(d.Timeouts)
 		g.watcher.SetUnchecked(d.Unchecked)
 		g.unchecked = d.Unchecked
-		// Treat both watchdog deadlines (the controller's and the SBD watcher's) as
-		// expired, so that restarting the executor cannot postpone a reset.
-		g.claims = claims{controllerUser: {timeout: d.ByQuorum}, sbdUser: {timeout: d.Timeouts.Watchdog}}
+		// A deadline that was not inherited counts as expired, so that restarting the executor cannot
+		// postpone a reset.
+		g.claims[sbdUser].timeout = d.Timeouts.Watchdog
+		if g.deadline == 0 {
+			g.claims[controllerUser].timeout = d.ByQuorum
+		}
 	}
 	return d.Settings, nil
 }
