@@ -27,7 +27,7 @@ const (
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
-	// maxElectionWait is how long a restarted controller waits for a DC to be elected, or for the ring to deliver
+	// maxElectionWait is the longest that a restarted controller waits for a DC to be elected, or for the ring to deliver
 	// messages again. After that time, it feeds the watchdog without having joined.
 	maxElectionWait = 2 * time.Second
 )
@@ -191,10 +191,12 @@ func (l *Node) logWithheldFeed(why string) {
 // the node. If each new process fed the watchdog at once, such a node could never be fenced.
 //
 // No offer can arrive while there is no DC or the ring delivers no messages. In those cases the wait ends after
-// maxElectionWait, and the controller feeds the watchdog as long as its lease is valid.
+// maxElectionWait, or sooner if the watchdog's timeout is short. The controller then feeds the watchdog as long as its
+// lease is valid.
 func (l *Node) mustAwaitOffer() bool {
+	wait := min(maxElectionWait, l.watchdog.armed*2/5) // The rest of the timeout is for the restart and the next tick.
 	ringPauses := l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
-	joinStalls := (l.DC == (messaging.MemberID{}) || ringPauses) && l.Now.Mono >= l.Started+maxElectionWait
+	joinStalls := (l.DC == (messaging.MemberID{}) || ringPauses) && l.Now.Mono >= l.Started+wait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
 	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !joinStalls
 }
