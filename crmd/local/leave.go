@@ -99,7 +99,7 @@ func (l *Node) continueDeparture() {
 	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {
 		return
 	}
-	needsSBD = needsSBD && !l.hasOutlastedQuorum()
+	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedQuorum()
 	if needsWatchdog || needsSBD {
 		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
 			"a partition that could fence this node may not know that it is leaving")
@@ -113,6 +113,14 @@ func (l *Node) continueDeparture() {
 	}
 	l.shutdown = nil
 	l.Input(fsa.InTerminate, d.why)
+}
+
+// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition relies
+// on a poison pill. That partition would not see this node leave, so the node must keep watching the SBD disks. A
+// controller that never held a lease has never been in a ring with quorum, so no migration was planned with it.
+func (l *Node) mayMissArrivalWithSBD() bool {
+	unseen := !l.hasQuorum() || l.mayHaveSBDRival()
+	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)
 }
 
 // hasOutlastedQuorum reports whether this node lacks quorum only because other nodes left cleanly.

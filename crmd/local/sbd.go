@@ -140,7 +140,16 @@ func (l *Node) vouchTick() {
 func (l *Node) isSafeFromFencing() bool {
 	m := &l.mailbox
 	l.notePartitionRisk()
-	return !l.fenced && l.hasLeaseYoungerThan(maxQuorumProofAge) && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
+	return !l.fenced && !l.hasPendingFencing() && l.hasLeaseYoungerThan(maxQuorumProofAge) &&
+		l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
+}
+
+// hasPendingFencing reports whether the DC has announced a fencing of this node that has not ended. This controller may
+// have missed the order to run the device, and a client can delay that run for longer than the configuration would.
+func (l *Node) hasPendingFencing() bool {
+	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
+		return e.State == fencing.StatePending && e.Action != "on"
+	})
 }
 
 // NoteMissedOrders records that another partition may have decided to fence this node, at any time until now, without

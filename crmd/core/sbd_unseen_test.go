@@ -1,0 +1,106 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A node that is cut off cannot know whether a live migration is bringing a resource to it. If it stopped watching the
+// disks, a poison pill would count as delivered although that resource keeps running.
+func TestIsolatedIdleNodeKeepsItsSBDWatcherIfAResourceCouldArrive(t *testing.T) {
+	for name, tt := range map[string]struct {
+		size                  int
+		allowMigrate          string
+		isolated, wantRelease bool
+	}{
+		"nothing migrates":    {size: 3, allowMigrate: "false", isolated: true, wantRelease: true},
+		"connected":           {size: 3, allowMigrate: "true", wantRelease: true},
+		"without quorum":      {size: 3, allowMigrate: "true", isolated: true},
+		"two_node, connected": {size: 2, allowMigrate: "true", wantRelease: true},
+		"two_node, isolated":  {size: 2, allowMigrate: "true", isolated: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := sbdClusterWithIdleNode2(t, tt.size, tt.allowMigrate)
+			n := c.nodes[1]
+			if tt.size == 2 { // Otherwise the shutdown would wait for the fencing of the peer.
+				n.changeOption("maintenance-mode", "true")
+				c.runFor(time.Second)
+			}
+			if c.deadDevice = "fence"; tt.isolated {
+				c.split(map[int]int{n.i: 1})
+			}
+			c.runFor(time.Second)
+			n.shutDown()
+			if c.waitFor("the exit", 5*time.Minute, n.hasLeft); n.sbd.released != tt.wantRelease {
+				c.fatalf("the SBD watcher was released: %t", n.sbd.released)
+			}
+		})
+	}
+}
+
+func TestLastNodeOfAStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
+	for _, size := range []int{2, 3} {
+		c := sbdClusterWithIdleNode2(t, size, "true")
+		for _, n := range c.nodes {
+			n.shutDown()
+			if c.waitFor("the exit", time.Minute, n.hasLeft); !n.sbd.released {
+				c.fatalf("%s of %d nodes has kept its SBD watcher", n.name, size)
+			}
+			c.crash(n.i) // The node leaves the ring.
+			c.runFor(10 * time.Second)
+		}
+	}
+}
+
+// No resource can migrate to a node that has not had quorum since its stack started.
+func TestNodeThatNeverHadQuorumReleasesItsSBDWatcher(t *testing.T) {
+	c := sbdClusterWithIdleNode2(t, 3, "true")
+	n := c.nodes[1]
+	stored := n.root
+	c.split(map[int]int{n.i: 1})
+	c.waitFor("the poison pill", time.Minute, func() bool { return !n.up })
+	c.bootWithoutController(n.i)
+	n.root = stored
+	n.startCRM()
+	c.runFor(time.Minute)
+	n.shutDown()
+	if c.waitFor("the exit", time.Minute, n.hasLeft); !n.sbd.released {
+		c.fatalf("%s has kept its SBD watcher", n.name)
+	}
+}
+
+func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *cluster {
+	t.Helper()
+	c := newCluster(t, 56, size, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
+	c.twoNode = size == 2
+	for i, n := range c.nodes {
+		n.sbd.watcher = "lrmd"
+		c.boot(i)
+	}
+	c.runFor(time.Minute)
+	c.setMeta("r2", "allow-migrate", allowMigrate)
+	c.modify("constraints", `<rsc_location id="idle" rsc-pattern=".*" node="node2" score="-INFINITY"/>`)
+	c.runFor(10 * time.Second)
+	return c
+}
+
+// A client delays a fencing for longer than the configuration would. The target's controller restarts meanwhile, so the
+// new one has not seen the order. It must not tell the executor that the node is safe without its disks.
+func TestSBDDisksAreRequiredDuringAFencingThatAClientDelays(t *testing.T) {
+	c := withSBD(t, fencedConfig(), "lrmd")
+	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
+	c.runFor(3 * time.Minute)
+	c.noteFencingCause("node3")
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot", Delay: 3 * time.Minute})
+	c.runFor(time.Second)
+	c.killCRM(2, 100*time.Millisecond)
+	c.runFor(170 * time.Second)
+	c.wantSafeFromFencing(true, true, false)
+	c.waitFor("the poison pill", 15*time.Second, func() bool { return c.fenced["node3"] > 0 })
+}
