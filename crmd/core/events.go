@@ -127,7 +127,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	former, first := v.Root, v.Root == nil
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
-	c.nameAbsentNodes()
+	c.learnAbsentNodes()
 	c.warnIfNoFencing()
 	c.requestAgentMetadata()
 	c.node.Configured()
@@ -155,7 +155,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	c.confirmIdleTargets()
 	if scope.Config {
 		v.ReadOptions()
-		c.nameAbsentNodes()
+		c.learnAbsentNodes()
 		c.warnIfNoFencing()
 		c.requestAgentMetadata()
 		c.node.Configured()

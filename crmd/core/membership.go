@@ -5,6 +5,7 @@ package core
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
@@ -177,7 +178,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	if n := v.Peers.Get(v.Cfg.Self); n.Name == "" {
 		n.Name = v.Cfg.Name
 	}
-	c.nameAbsentNodes()
+	c.learnAbsentNodes()
 	for _, n := range left {
 		v.Log(step.Warn, "node left the ring", "node", n.Name, "id", n.ID)
 		v.Tell(alerts.NodeEvent(n.Name, uint32(n.ID), "lost"))
@@ -210,12 +211,28 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	c.warnIfNoFencing()
 }
 
-// nameAbsentNodes takes the names of absent nodes from the CIB if the ring does not know them. Fencing refers to its
-// targets by name, and would otherwise not find what this controller knows about those nodes.
-func (c *Core) nameAbsentNodes() {
-	c.view.Peers.NameAbsentNodes(func(uuid string) string {
-		return document.Get(document.ChildWith(document.Section(c.view.Root, "nodes"), "node", "id", uuid), "uname")
+// learnAbsentNodes takes absent nodes and their names from the CIB if the ring does not know them. Every cluster node
+// then has a lifecycle, and fencing finds it by its name.
+func (c *Core) learnAbsentNodes() {
+	v := c.view
+	listed := document.Section(v.Root, "nodes")
+	v.Peers.NameAbsentNodes(func(uuid string) string {
+		return document.Get(document.ChildWith(listed, "node", "id", uuid), "uname")
 	})
+	if !v.HaveQuorum {
+		return // The ring has not reported its nodes yet.
+	}
+	names := map[messaging.NodeID]string{}
+	for entry := range document.Children(listed, "node") {
+		id, err := strconv.ParseUint(document.ID(entry), 10, 32)
+		if n := v.Peers.Find(messaging.NodeID(id)); err != nil || id == 0 || n != nil && n.Configured {
+			continue
+		}
+		if name := document.Get(entry, "uname"); name != "" && v.Remote(name) == "" {
+			names[messaging.NodeID(id)] = name
+		}
+	}
+	v.Peers.SetStored(names)
 }
 
 // warnIfNoFencing warns once if a two-node cluster has no fencing, because both nodes would run

@@ -44,8 +44,8 @@ func isSet(record string) bool {
 	return err == nil || record == recordSet
 }
 
-// clusterNodes returns the known peers, followed by the cluster nodes that only the CIB lists. Without a nodelist, the
-// ring reports only its members, so a controller that has just started knows no absent peers.
+// clusterNodes returns the known peers, followed by the cluster nodes that only the CIB lists. The peers lack
+// such a node until the ring has reported its nodes, and while its name belongs to another node.
 func (l *Node) clusterNodes() []*peer.Node {
 	list := l.Peers.All()
 	for entry := range document.Children(document.Section(l.Root, "nodes"), "node") {
@@ -116,6 +116,10 @@ func (l *Node) evidence(m method, uuid string) string {
 // backup. Nor is it enough if the node has left cleanly with active resources, even if its record has not been
 // retracted yet.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
+	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
+		// The node may have been removed from the nodelist, and may still count votes by the old one.
+		return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf", n.Name)
+	}
 	reported := l.reportedRecord(m, n.UUID())
 	if m == byWatchdog && reported == recordRetracted && l.joinedUnconfigured(n.UUID()) {
 		reported = recordUnchanged

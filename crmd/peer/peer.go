@@ -5,6 +5,7 @@ package peer
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -119,6 +120,18 @@ func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 			if _, still := listed[old]; !still && !n.Ring && n.Name != "" && strings.EqualFold(n.Name, c.nodes[id].Name) {
 				delete(c.nodes, old)
 			}
+		}
+	}
+}
+
+// SetStored makes the cache cover the nodes of the CIB, which are given as names by ID. The ring does not report an
+// absent node that is not in the nodelist, but that node may still run resources. SetStored skips a node whose name
+// belongs to another node. It forgets the nodes that neither the ring nor the CIB knows.
+func (c *Cache) SetStored(names map[messaging.NodeID]string) {
+	maps.DeleteFunc(c.nodes, func(_ messaging.NodeID, n *Node) bool { return !n.Configured && !n.Seen })
+	for _, id := range slices.Sorted(maps.Keys(names)) {
+		if c.nodes[id] == nil && c.ByName(names[id]) == nil {
+			c.nodes[id] = &Node{ID: id, Name: names[id], nameIsStored: true}
 		}
 	}
 }
