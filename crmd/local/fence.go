@@ -88,6 +88,9 @@ func (l *Node) runDelayed() {
 		if why == "" && d.unfences() {
 			why = l.whyNotUnfence(d)
 		}
+		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
+			why = l.name + " has lost its messaging daemon, and cannot tell whether the fencing is still needed"
+		}
 		switch {
 		case why != "":
 			l.Log(step.Warn, "canceled a fencing action before running the fence device",

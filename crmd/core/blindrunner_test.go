@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// A node without its messaging daemon cannot see that the target has returned, or that the ring has lost quorum.
+func TestNodeWithoutMessagingDropsADelayedFencing(t *testing.T) {
+	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
+	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
+	dc := c.dc()
+	runner, n := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+	c.split(map[int]int{n.i: 1})
+	c.runFor(5 * time.Second)
+	c.killMessaging(runner.i, time.Hour) // This also ends the split.
+	c.runFor(time.Minute)
+	c.wantFencings(n.name, 0)
+}
