@@ -39,7 +39,7 @@ type Introduction struct {
 	Boot string
 	// Run identifies the process. The first release reports it only in join requests.
 	Run string
-	// Uptime is the age of the process, or 0 if it is not known.
+	// Uptime is the age of the process, or at most 0 if it is not known.
 	Uptime time.Duration
 	// BootAge is how long the machine has at least been up, or 0 if that is not known.
 	BootAge time.Duration
@@ -57,8 +57,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	case rebooted:
 		id.bootedAt, id.upSince = now, Mark{}
 	case comparable:
-	case id.run == "" && in.Run != "" && in.Uptime > 0:
-		id.bootedAt = max(now-in.Uptime, id.bootedAt) // This controller has not seen the node before.
+	case id.run == "" && in.Run != "":
+		// This controller has not seen the node before. A node that hides its uptime may have just booted.
+		id.bootedAt = max(now-max(in.Uptime, 0), id.bootedAt)
 	case id.isAway && (in.Run == "" || in.Run != id.previousRun):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
