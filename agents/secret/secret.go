@@ -28,6 +28,9 @@ const (
 // ErrMissing means that a secret is missing or corrupt on this node.
 var ErrMissing = errors.New("secret: not available on this node")
 
+// IsPlaceholder reports whether a parameter's value in the CIB stands for a secret.
+func IsPlaceholder(value string) bool { return value == placeholder }
+
 // ForAction returns the parameters for an action, with the secrets filled in. If a secret is
 // unavailable, it returns a failure result instead, and the action must not run. The exception
 // is a stop, which then runs with the unchanged parameters, because a resource must be stopped

@@ -170,15 +170,7 @@ func (l *machine) invokeOp(op lrmd.Op) {
 	if op.Interval == 0 {
 		l.lastRequested[op.Resource] = op.UserData
 	}
-	if i, known := l.history.Instance(op.Resource); known {
-		// Use the agent and parameters of the running instance, because the configuration may have changed since.
-		switch op.Action {
-		case "stop":
-			op = i.Apply(op)
-		case "demote", "notify":
-			op.Agent = i.Agent
-		}
-	}
+	op = l.addressInstance(op)
 	if l.on != 0 && isActivating(op.Action) || l.migratesToRemote(op) {
 		l.recordThenExecute(op)
 		return

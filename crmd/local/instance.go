@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+
+	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// addressInstance gives a stop, a demotion or a notification the agent and parameters of the running instance. The
+// configuration may have changed since the start, and the agent would then not find the instance.
+func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
+	i, known := l.history.Instance(op.Resource)
+	switch {
+	case !known:
+		return op
+	case op.Action == "stop":
+		return i.Apply(op)
+	case op.Action != "demote" && op.Action != "notify":
+		return op
+	}
+	addressed := i.Apply(op)
+	if maps.Equal(addressed.Params, op.Params) {
+		return addressed
+	}
+	own := l.operationParams(op)
+	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
+	for name, value := range op.Params {
+		// A secret may have been deleted since the start, and only a stop can run without it.
+		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
+			addressed.Params[name] = value
+		}
+	}
+	return addressed
+}
+
+// operationParams returns the parameters that are configured on a one-shot operation rather than on its resource.
+func (l *machine) operationParams(op lrmd.Op) map[string]string {
+	if l.Root == nil {
+		return nil
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return nil
+	}
+	r := c.FindResource(status.StripInstance(op.Resource), status.MatchBasename)
+	if r == nil {
+		return nil
+	}
+	return c.OpParams(r.Operation(op.Action, 0, true), c.FindNode(l.name))
+}
