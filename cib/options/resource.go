@@ -288,7 +288,7 @@ var operationAttributes = []Option{
 		Type:    Boolean,
 		Default: "true",
 		UsedBy:  usedByController,
-		Text:    "Whether a running monitor is recorded in the status; starts, stops and other state changes always are",
+		Text:    "Whether a running monitor is recorded in the status; state changes and monitors with a start delay always are",
 	},
 }
 

@@ -226,11 +226,12 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 }
 
 // recordPending records an operation as pending. A new DC learns of running operations from
-// their pending records, so record-pending=false applies to monitors only.
+// their pending records, so record-pending=false applies to monitors only. A monitor with a start
+// delay is always recorded, because no transition waits for its result and each would order it again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])
-	if op.Action != "notify" && (op.Action != "monitor" || record || !said) {
+	if op.Action != "notify" && (op.Action != "monitor" || op.StartDelay > 0 || record || !said) {
 		l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 	}
 }
@@ -307,7 +308,7 @@ func isActivating(action string) bool {
 
 func changesState(action string) bool {
 	switch action {
-	case "stop", "demote", "promote", "migrate_to", "migrate_from", "reload", "reload-agent":
+	case "start", "stop", "demote", "promote", "migrate_to", "migrate_from", "reload", "reload-agent":
 		return true
 	}
 	return false

@@ -229,7 +229,7 @@ func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	case e.phase == queued:
 	case e.phase == delayed && op.StartDelay > 0:
 		c.disarm(e)
-		c.delay(now, e)
+		c.arm(e, min(e.due, now+op.StartDelay)) // Repeated requests must not postpone the first run forever.
 	default:
 		c.disarm(e)
 		c.enqueue(now, e)

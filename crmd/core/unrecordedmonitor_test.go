@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// These tests cover monitors that the executor has accepted but that have no result yet.
+
+func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
+	withAndWithout(t, "record-pending=false", func(t *testing.T, unrecorded bool) {
+		config := strings.Replace(withFastMonitors(fencedConfig()), `<op id="r0m"`, `<op id="r0m" start-delay="30s"`, 1)
+		if unrecorded {
+			config = withoutPendingRecords(config)
+		}
+		c := newCluster(t, 2, 3, config).bootAndSettle()
+		c.churnAttribute(20 * time.Second)
+		c.crashResource("r0")
+		c.waitFor("the recovery of r0", 10*time.Minute, c.runsOnce("r0"))
+	})
+}
+
+// The new DC finds no result of the monitor, so it does not cancel the monitor before the start.
+func TestStartEndsAMonitorOfTheStoppedRole(t *testing.T) {
+	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
+	c.setMeta("r0", "migration-threshold", "1")
+	c.slow["r0 monitor"] = 15 * time.Second
+	c.modify("resources", `<primitive id="r0"><operations><op id="r0i" name="monitor" interval="7s" role="Stopped"/></operations></primitive>`)
+	c.awaitAgent(c.nodes[2], "r0", "monitor", time.Minute)
+	clear(c.slow)
+	c.placeR0("node3")
+	c.killCRM(c.dc().i, 100*time.Millisecond)
+	c.runFor(2 * time.Minute)
+	if c.runningOn("r0") != "node3" || c.countLogged("node3 stopped r0") > 0 {
+		c.fatalf("r0 did not keep running on node3")
+	}
+}
