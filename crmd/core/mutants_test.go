@@ -24,7 +24,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"the cluster always has quorum", "crmd/dc/identity.go", "have := \"0\"", "have := \"1\""},
 	{"the DC does not wait for a partitioned node", "crmd/dc/isolation.go", "return min(wait, v.Cfg.IsolationLimit)", "return 0 * wait"},
 	{"actions on a lost node are awaited", "crmd/dc/events.go", "d.transitions.failActionsOn(n)\n\td.fencer.onRunnerLost(n)\n\tif why", "d.fencer.onRunnerLost(n)\n\tif why"},
-	{"a failed action is confirmed as done", "crmd/dc/change.go", "t.confirm(id, e.failed(), canFail, false)\n\tt.noteFailure(e, canFail, false)", "t.confirm(id, false, canFail, false)"},
+	{"a failed action is confirmed as done", "crmd/dc/change.go", "t.confirm(id, e.failed(), canFail, false)\n\tt.noteFailure(e, canFail)", "t.confirm(id, false, canFail, false)"},
 	{"a failed monitor is ignored", "crmd/dc/change.go", "t.abort(what + e.opKey)", ""},
 	{"a failure counts twice", "crmd/dc/fire.go", "value := \"value++\"", "value := \"value+=2\""},
 	{"a joining node's history is not compared", "crmd/dc/join.go", "if !msg.Written && !j.hasHistory(n, msg.LRM) {", "if false {"},

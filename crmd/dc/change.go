@@ -166,20 +166,20 @@ func (t *transitions) onEvent(e event) {
 		}
 		t.invalidate("history refreshed: " + e.opKey)
 	case e.key.TransitionID == -1:
-		t.noteFailure(e, false, true)
+		t.noteFailure(e, false)
 		t.onUnexpectedResult("unexpected event: ", e)
 	case r != nil && r.ledger.State(id) >= replan.Done:
 		t.onRepeatedResult(r, id, e)
 	case r != nil:
 		t.onActionResult(r, id, e)
 	case e.key.UUID != t.uuid:
-		t.noteFailure(e, false, false)
+		t.noteFailure(e, false)
 		t.onUnexpectedResult("foreign event: ", e)
 		if e.interval == "0" && t.computing != 0 {
 			t.invalidate("foreign event: " + e.opKey) // the current scheduler run saw the operation as pending
 		}
 	default:
-		t.noteFailure(e, false, false)
+		t.noteFailure(e, false)
 		t.onUnexpectedResult("old event: ", e)
 	}
 }
@@ -208,7 +208,7 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 func (t *transitions) onRepeatedResult(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
-		t.noteFailure(e, false, false)
+		t.noteFailure(e, false)
 		t.onUnexpectedResult("", e)
 	}
 }
@@ -242,11 +242,11 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 		t.schedule("remote node " + e.rsc + " is up")
 	}
 	t.confirm(id, e.failed(), canFail, false)
-	t.noteFailure(e, canFail, false)
+	t.noteFailure(e, canFail)
 }
 
 // noteFailure updates the fail count if a result is a failure.
-func (t *transitions) noteFailure(e event, ignore, always bool) {
+func (t *transitions) noteFailure(e event, ignore bool) {
 	if !e.failed() {
 		return
 	}
@@ -257,9 +257,6 @@ func (t *transitions) noteFailure(e event, ignore, always bool) {
 	_, op, ms, err := graph.ParseOpKey(e.opKey)
 	if err != nil {
 		return
-	}
-	if always && !slices.Contains([]string{"start", "stop", "promote", "demote"}, op) {
-		op = "asyncmon"
 	}
 	t.countFailure(e.uuid, name, e.rsc, op, history.Millis(strconv.Itoa(int(ms))), ignore)
 }
