@@ -152,6 +152,9 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 		since = min(since, o.began)
 		longest = max(longest, o.timeout())
 	}
+	for _, record := range pendingRecords(t.NodeState(f.action.OnNodeUUID)) {
+		longest = max(longest, history.LongestTimeout(record))
+	}
 	since = max(since, t.progress[f.action.OnNode])
 	return t.Now.Mono < since+longest+queueSlack
 }

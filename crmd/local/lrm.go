@@ -53,8 +53,12 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 // are tracked like the ones that this controller has submitted.
 func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	for _, op := range snap.InFlight {
-		if op.Interval == 0 && op.Action != "notify" {
-			l.accepted[op.UserData], l.unfinishedOps[op.UserData] = op, op
+		if op.Interval > 0 {
+			continue
+		}
+		l.accepted[op.UserData] = op
+		if op.Action != "notify" {
+			l.unfinishedOps[op.UserData] = op
 		}
 	}
 }

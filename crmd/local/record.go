@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -212,6 +213,9 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	for _, e := range records {
+		if history.IsPending(e) && res.Op.Interval == 0 {
+			history.SetLongestTimeout(e, l.longestTimeout(res.Op))
+		}
 		id := document.ID(e)
 		if history.WouldInherit(e, document.ChildWith(l.HistoryOf(l.uuid, res.Op.Resource), "lrm_rsc_op", "id", id)) {
 			l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.RecordPath(l.uuid, res.Op.Resource, id), Data: document.Compact(e)}, nil)
@@ -221,6 +225,19 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
 	}, then)
+}
+
+// longestTimeout returns the longest time for which op, or a one-shot operation that it may be queued behind, can run.
+func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
+	longest := op.StartDelay + op.Timeout
+	for _, ops := range []map[string]lrmd.Op{l.accepted, l.unfinishedOps} {
+		for _, other := range ops { // any order: only the maximum matters
+			if other.Interval == 0 {
+				longest = max(longest, other.StartDelay+other.Timeout)
+			}
+		}
+	}
+	return longest
 }
 
 // statusUpdate returns the request that writes a fragment of this node's state.
