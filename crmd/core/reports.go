@@ -24,10 +24,10 @@ const minLossDetection = 10 * time.Second
 
 // lossDetectionLimit returns how long the ring may take to notice that a machine was switched
 // off. That takes a token timeout and a consensus timeout; the factor allows for a second round
-// if another node fails meanwhile.
+// if another node fails meanwhile. The new ring may then wait for quorum before it reports the loss.
 func (c *Core) lossDetectionLimit() time.Duration {
 	t := c.view.Timeouts
-	return max(minLossDetection, 2*(t.Token+t.Consensus))
+	return max(minLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
 }
 
 // applyFencing applies a fencing result to the target's lifecycle record. It returns the result, and sets its Back

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The controllers learn that a fenced member has left only after the new ring has waited for the quorum device.
+// That wait does not show that the node survived its fencing.
+func TestWaitForQuorumDoesNotRepeatAFencing(t *testing.T) {
+	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
+	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
+		t.Run(hold.String(), func(t *testing.T) {
+			c := formedOnNode3(t, 10)
+			for _, n := range c.nodes {
+				n.handleEvent(step.RingTimeouts{Token: token, Consensus: consensus, Hold: hold})
+			}
+			c.failStopAndDelayDeparture(token + consensus + hold)
+			c.wantFencings("node3", 1)
+		})
+	}
+}
+
+// A node that stays in the ring for longer than the ring's timeouts explain may have survived its fencing.
+func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
+	for _, hold := range []time.Duration{0, 18 * time.Second} {
+		t.Run(hold.String(), func(t *testing.T) {
+			c := formedOnNode3(t, 10)
+			for _, n := range c.nodes {
+				n.handleEvent(step.RingTimeouts{Token: 800 * time.Millisecond, Consensus: 960 * time.Millisecond, Hold: hold})
+			}
+			c.failStopAndDelayDeparture(hold + 12*time.Second)
+			c.wantFencings("node3", 2)
+		})
+	}
+}
+
+// failStopAndDelayDeparture has node3 fenced for a failed stop of r0. The ring reports the node's departure after
+// the given delay. The method then waits for the recovery.
+func (c *cluster) failStopAndDelayDeparture(delay time.Duration) {
+	c.failures["r0 stop node3"] = 1
+	c.setAttr("node3", "standby", "on")
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
+	c.ringWaits = true
+	c.runFor(delay)
+	c.resumeRing()
+	c.runFor(time.Minute)
+	c.awaitRecovery(time.Minute)
+}
