@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/messaging"
+)
+
+// A settingsBus answers every cmap query with the same entries.
+type settingsBus struct {
+	messaging.Bus
+	entries []messaging.CmapEntry
+}
+
+func (b settingsBus) Cmap(context.Context, string) ([]messaging.CmapEntry, error) {
+	return b.entries, nil
+}
+
+// The core derives the deadlines of a fencing from these timeouts. Without them, it fences a node of a slow ring twice.
+func TestRingTimeoutsAreReportedToTheCore(t *testing.T) {
+	bus := settingsBus{entries: []messaging.CmapEntry{
+		{Key: "runtime.config.quorum.hold", Value: "18000"},
+		{Key: "runtime.config.totem.consensus", Value: "13200"},
+		{Key: "runtime.config.totem.token", Value: "11000"},
+	}}
+	e := &Engine{cfg: Config{Bus: bus}, ctx: t.Context(), events: make(chan func() step.Event, 2)}
+	e.readTimeouts(t.Context())
+	e.readTimeouts(t.Context())
+	if len(e.events) != 1 {
+		t.Fatalf("the timeouts were reported %d times, want once", len(e.events))
+	}
+	want := step.RingTimeouts{Token: 11 * time.Second, Consensus: 13200 * time.Millisecond, Hold: 18 * time.Second}
+	if got := (<-e.events)(); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
