@@ -49,7 +49,7 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.beginSync(c.tag+"+", c.mode == ModeReady)
 	case kindSkip:
-		c.skipUnresponsive(m)
+		c.skipUnresponsive(from, m)
 	case kindState:
 		c.handleStatement(from, m)
 	case kindPart:

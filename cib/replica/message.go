@@ -64,6 +64,9 @@ type message struct {
 	Out []messaging.MemberID `codec:"x,omitempty"`
 	// Speak holds the range of supported protocol versions for each member in Out.
 	Speak []protocol.Range `codec:"xs,omitempty"`
+	// OutAttrs holds the sender's copy of the transient attributes of each member in Out. Older releases
+	// neither send nor read it.
+	OutAttrs []ownAttrs `codec:"xa,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
 	Term    *term       `codec:"tm,omitempty"` // kindPromise: the proposed term

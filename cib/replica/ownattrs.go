@@ -109,23 +109,52 @@ func (c *Core) hadAttrs() []string {
 // ownAttrs returns this node's own attributes, to be sent during a synchronization. It
 // returns nil if they are too large.
 func (c *Core) ownAttrs() *ownAttrs {
-	own := &ownAttrs{Had: c.hadAttrs()}
 	entries := c.table.Entries()
 	if c.resume != nil {
 		// Use only the snapshot's private attributes. Its other attributes may be older than those
 		// of the running members.
 		entries = slices.DeleteFunc(slices.Clone(c.resume.Status.Entries), func(e attrs.Entry) bool { return !e.Private })
 	}
+	var own ownAttrs
+	if c.savedSection != nil {
+		own = collectAttrs(c.node, savedState(c.savedSection, c.node), entries)
+		own.Saved, own.SavedFrom, own.Had = own.State != nil, c.savedFrom, c.savedNames
+	} else {
+		own = collectAttrs(c.node, nodeState(c.root, c.node), entries)
+		own.Had = c.hadAttrs()
+	}
+	if size := len(encode(&own)); size > maxOwnBytes {
+		c.notice(1, "this node's attributes exceed the size limit, so they cannot be restored when partitions merge",
+			"bytes", size, "limit", maxOwnBytes)
+		return nil
+	}
+	return &own
+}
+
+// attrsOfMembers returns this replica's copy of the attributes of members that cannot report their own.
+// Only a node itself tracks which attributes it has deleted, so the result does not name those. The list
+// ends early if it would be too large.
+func (c *Core) attrsOfMembers(members []messaging.MemberID) []ownAttrs {
+	var list []ownAttrs
+	entries, size := c.table.Entries(), 0
+	for _, m := range members {
+		own := collectAttrs(m.Node, nodeState(c.root, m.Node), entries)
+		if size += len(encode(&own)); size > maxOwnBytes {
+			break
+		}
+		list = append(list, own)
+	}
+	return list
+}
+
+// collectAttrs gathers a node's attributes from the table entries and from its node_state element, which
+// may be nil.
+func collectAttrs(node messaging.NodeID, state *etree.Element, entries []attrs.Entry) ownAttrs {
+	var own ownAttrs
 	for _, e := range entries {
-		if e.NodeID == fmt.Sprint(c.node) && (e.Private || e.Pending) {
+		if e.NodeID == fmt.Sprint(node) && (e.Private || e.Pending) {
 			own.Entries = append(own.Entries, e)
 		}
-	}
-	state := nodeState(c.root, c.node)
-	if c.savedSection != nil {
-		state = savedState(c.savedSection, c.node)
-		own.Saved, own.SavedFrom = state != nil, c.savedFrom
-		own.Had = c.savedNames
 	}
 	if state != nil {
 		bare := document.New("node_state", "id", document.ID(state), "uname", document.Get(state, "uname"))
@@ -133,11 +162,6 @@ func (c *Core) ownAttrs() *ownAttrs {
 			bare.AddChild(document.Clone(sets))
 		}
 		own.State = document.Compact(bare)
-	}
-	if size := len(encode(own)); size > maxOwnBytes {
-		c.notice(1, "this node's attributes exceed the size limit, so they cannot be restored when partitions merge",
-			"bytes", size, "limit", maxOwnBytes)
-		return nil
 	}
 	return own
 }
@@ -187,7 +211,10 @@ func trunkOf(section string) string {
 func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	changed := false
 	for _, m := range c.members {
-		st := c.sync.states[m]
+		st, stated := c.sync.states[m]
+		if !stated {
+			st = c.sync.standIns[m]
+		}
 		if st.Own == nil || st.Running && st.Lineage == source.Lineage && st.Digest == source.Digest {
 			continue
 		}

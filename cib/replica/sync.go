@@ -22,6 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
+	// The standIns field holds a statement for each unresponsive member. It is the statement of a member that has
+	// the same document, with the unresponsive member's attributes. It is used only to restore those attributes.
+	standIns statements
 	// keepsTimers is set as long as the synchronization has changed neither the membership nor any member's
 	// state. The dampening timers are then all still running, so dampened values need not be written early.
 	keepsTimers bool
@@ -69,7 +72,10 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	}
 	st := c.makeStatement(sameGroup)
 	c.mode, c.tag = ModeMeeting, tag
-	c.sync = syncState{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, keepsTimers: sameGroup, unsent: &st}
+	c.sync = syncState{
+		states: statements{}, standIns: statements{}, out: map[messaging.MemberID]protocol.Range{},
+		keepsTimers: sameGroup, unsent: &st,
+	}
 	if c.resume == nil || st.Resumed {
 		c.sendStatement()
 	}
@@ -220,7 +226,7 @@ func (c *Core) checkSyncProgress() {
 	if len(out) > 0 && !slices.Contains(out, c.self) {
 		c.notice(1, "continuing CIB synchronization without the members that do not respond", "members", fmt.Sprint(out))
 		c.speakFor(supportedBy)
-		c.send(message{Kind: kindSkip, Tag: c.tag, Out: out, Speak: supportedBy})
+		c.send(message{Kind: kindSkip, Tag: c.tag, Out: out, Speak: supportedBy, OutAttrs: c.attrsOfMembers(out)})
 	}
 }
 
@@ -240,7 +246,7 @@ func (c *Core) speakFor(unresponsive []protocol.Range) {
 	}
 }
 
-func (c *Core) skipUnresponsive(m message) {
+func (c *Core) skipUnresponsive(from messaging.MemberID, m message) {
 	if c.mode != ModeMeeting || m.Tag != c.tag || c.sync.chosen != nil {
 		return
 	}
@@ -251,6 +257,11 @@ func (c *Core) skipUnresponsive(m message) {
 		}
 		if _, stated := c.sync.states[out]; !stated {
 			c.sync.out[out] = supportedBy
+		}
+		if i < len(m.OutAttrs) {
+			standIn := c.sync.states[from]
+			standIn.Own = &m.OutAttrs[i]
+			c.sync.standIns[out] = standIn
 		}
 	}
 	c.tryChoose()
