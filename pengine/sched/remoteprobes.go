@@ -99,7 +99,7 @@ func (s *scheduler) blockHiddenResources(n *node) {
 }
 
 // probeBeforeDisconnecting makes the stop or migration of a connection wait for the probes that
-// use the connection.
+// use the connection. The stop also waits for demotions.
 func (s *scheduler) probeBeforeDisconnecting() {
 	for _, probe := range s.actions {
 		if !probe.is(beforeReconnect) || !probe.belongsInGraph() {
@@ -109,6 +109,24 @@ func (s *scheduler) probeBeforeDisconnecting() {
 			if a.task == taskStop || a.task == taskMigrateTo {
 				order(probe, a, relOrdered)
 			}
+		}
+	}
+	s.demoteBeforeDisconnecting()
+}
+
+// demoteBeforeDisconnecting makes the stop of a remote node's connection wait for the demotions on that node. A
+// demotion that lost its connection would count as failed while its agent still runs. The ordering is omitted for a
+// demotion that itself waits for the connection to restart.
+func (s *scheduler) demoteBeforeDisconnecting() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, a := range s.actions {
+		if a.task != taskDemote || a.node == nil || a.is(pseudo) || !a.belongsInGraph() {
+			continue
+		}
+		if a.node.IsRemote() && a.node.Connection != nil {
+			s.holdUntil(a, s.of[a.node.Connection].findTask(taskStop, nil, false))
 		}
 	}
 }

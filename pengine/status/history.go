@@ -384,7 +384,7 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 		c.fenceLostNode(r, n)
 	}
 	seen := onFail
-	if n.Unclean {
+	if n.Unclean && !c.mayRevokeFencing(n) {
 		onFail = OnFailIgnore
 	}
 	c.applyOnFail(r, n, onFail, active)
@@ -427,6 +427,13 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 		reason = r.ID + " is active there (fencing will be revoked if remote connection can be re-established elsewhere)"
 	}
 	c.FenceNode(n, reason, false)
+}
+
+// mayRevokeFencing reports whether an unclean node is a remote node that the scheduler will reconnect instead of fencing
+// it, if it can. The failures on such a node still need recovery, because no fencing is certain to end them. Pacemaker
+// ignores those failures, so the result is always false for a CIB that comes from Pacemaker.
+func (c *Cluster) mayRevokeFencing(n *Node) bool {
+	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }
 
 // applyOnFail applies the on-fail policy for a failure of the resource on node n.
