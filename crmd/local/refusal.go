@@ -32,8 +32,10 @@ var errNotSent = errors.New("the operation was not sent to the executor")
 func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 	switch {
 	case finished:
-	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid), errors.Is(err, errNotConnected):
+	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid):
 		l.LRMResult(refusedResult(op, err, l.Now.Wall))
+	case errors.Is(err, errNotConnected):
+		l.accepted[op.UserData] = op // [Node.detach] ends it together with the acknowledged operations
 	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, errNotSent):
 		if len(l.refusals) == 0 {
 			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})

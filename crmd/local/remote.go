@@ -225,7 +225,8 @@ func (l *Node) releaseRemote(name, why string) {
 	}
 }
 
-// detach ends the session, and fails all operations and actions that depend on it.
+// detach ends the session, and fails the operations and actions that depend on it. Monitors and probes are only
+// canceled. They change nothing, and their failure would get the node fenced even after a harmless disconnect.
 func (l *Node) detach(r *remote, why string) {
 	if r.leaving {
 		return
@@ -247,7 +248,11 @@ func (l *Node) detach(r *remote, why string) {
 		r.onAnswer(t, 0, err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.accepted)) {
-		r.LRMResult(refusedResult(r.accepted[key], err, l.Now.Wall))
+		res := refusedResult(r.accepted[key], err, l.Now.Wall)
+		if res.Op.Action == "monitor" {
+			res.Status = lrmd.StatusCancelled
+		}
+		r.LRMResult(res)
 	}
 	for _, m := range r.waiting {
 		l.ack(m.Key, err.Error(), cib.Version{})
@@ -388,7 +393,8 @@ func (l *Node) onRemoteFenced(e fencing.Event) {
 
 // drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the
 // connection is unmanaged or the node is in maintenance, the node is disconnected and its resources
-// keep running.
+// keep running. That waits for the end of running operations, whose results would otherwise be lost.
+// The remote daemon repeats its request until it is released.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {
@@ -396,6 +402,9 @@ func (l *Node) drainRemote(r *remote) {
 	}
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
 		if n := c.FindNode(r.name); n != nil && n.Connection != nil && (n.Maintenance || !n.Connection.Is(status.Managed)) {
+			if len(r.unfinishedOps) > 0 {
+				return
+			}
 			l.Log(step.Info, "an unmanaged remote node is shutting down; its resources are not stopped", "node", r.name)
 			if self := c.FindNode(l.name); self != nil && self.Maintenance {
 				r.releasedBy = l.name
