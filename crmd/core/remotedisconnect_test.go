@@ -178,3 +178,28 @@ func TestRemoteNodeSurvivesAnOutageDuringAProbeInMaintenance(t *testing.T) {
 		})
 	}
 }
+
+// The simulation's checker fails this test if r0 starts elsewhere while it is active on the remote node.
+func TestRemoteNodeIsReconnectedAfterAnOutageInMaintenanceHidesAResult(t *testing.T) {
+	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
+		t.Run(action, func(t *testing.T) {
+			withControl(t, "the outage ends", func(t *testing.T, ends bool) {
+				c := withEditedRemotes(t)
+				c.setMeta("r0", "target-role", roles[0])
+				c.runFor(5 * time.Second)
+				c.slow["r0 "+action] = 6 * time.Second
+				c.setMeta("r0", "target-role", roles[1])
+				c.runFor(time.Second)
+				c.setClusterOption("maintenance-mode", "true")
+				c.runFor(time.Second)
+				c.cutRemote(c.remote("far"), map[bool]time.Duration{true: 40 * time.Second, false: time.Hour}[ends])
+				c.runFor(2 * time.Minute)
+				c.setMeta("r0", "target-role", "Started")
+				c.setClusterOption("maintenance-mode", "false")
+				if c.runFor(3 * time.Minute); !c.allRunning() || ends != (c.fenced["far"] == 0) {
+					c.fatalf("fenced: %v; r0 runs on %q", c.fenced, c.runningOn("r0"))
+				}
+			})
+		})
+	}
+}

@@ -100,9 +100,6 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 func refusedResult(op lrmd.Op, err error, now time.Time) lrmd.Result {
 	res := lostResult(op, now, err.Error())
 	res.Lost = false
-	if errors.Is(err, errNotConnected) {
-		res.Status = lrmd.StatusNotConnected
-	}
 	if errors.Is(err, lrmd.ErrNoAgent) {
 		res.ExitCode, res.Status = outcome.NotInstalled, lrmd.StatusNotInstalled
 	}

@@ -225,8 +225,7 @@ func (l *Node) releaseRemote(name, why string) {
 	}
 }
 
-// detach ends the session, and fails the operations and actions that depend on it. Monitors and probes are only
-// canceled. They change nothing, and their failure would get the node fenced even after a harmless disconnect.
+// detach ends the session, and all operations and actions that depend on it.
 func (l *Node) detach(r *remote, why string) {
 	if r.leaving {
 		return
@@ -248,11 +247,7 @@ func (l *Node) detach(r *remote, why string) {
 		r.onAnswer(t, 0, err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.accepted)) {
-		res := refusedResult(r.accepted[key], err, l.Now.Wall)
-		if res.Op.Action == "monitor" {
-			res.Status = lrmd.StatusCancelled
-		}
-		r.LRMResult(res)
+		r.LRMResult(l.interruptedResult(r, r.accepted[key], err))
 	}
 	for _, m := range r.waiting {
 		l.ack(m.Key, err.Error(), cib.Version{})
@@ -263,6 +258,20 @@ func (l *Node) detach(r *remote, why string) {
 		res.ExitCode, res.ExitReason = outcome.GenericError, why
 		l.record(res)
 	}
+}
+
+// interruptedResult returns the result of an operation whose session has ended. A monitor or probe changes nothing, so
+// it is only canceled. Any other operation fails. It gets the status "not connected" only if the connection has failed
+// too, because that status makes the scheduler fence the node instead of reconnecting to learn the real result.
+func (l *Node) interruptedResult(r *remote, op lrmd.Op, err error) lrmd.Result {
+	res := refusedResult(op, err, l.Now.Wall)
+	switch {
+	case op.Action == "monitor":
+		res.Status = lrmd.StatusCancelled
+	case !l.keepsRemoteOnline(r.name):
+		res.Status = lrmd.StatusNotConnected
+	}
+	return res
 }
 
 // onMachineTimer handles the timers whose names end with the name of a machine.
