@@ -173,6 +173,18 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
+// recoverFailedMigrations keeps a resource failed until it has been stopped on the target of its failed
+// migrate_to. Call it after all histories have been read, because a stop on the source clears the failure.
+// It leaves a resource alone if some node's own history shows it as active.
+func (c *Cluster) recoverFailedMigrations() {
+	for _, r := range c.failedMigrations {
+		if r.Role <= RoleStopped && c.IsRunByQuorate() {
+			r.setActive()
+			r.Set(Failed | StopIfFailed)
+		}
+	}
+}
+
 // fenceAbsentTarget fences an offline cluster node if a migration may have brought a resource to it. A
 // clean shutdown does not prove that the resource is stopped, because the node did not know about the
 // resource. A node without a history is skipped, because it has already been fenced.
@@ -320,6 +332,7 @@ func (h *entry) handleMigrateToFailure() {
 	if known && !targetNewer {
 		if t != nil && t.Online {
 			h.c.addRunning(r, t, false)
+			h.c.failedMigrations = append(h.c.failedMigrations, r)
 		} else if h.isUnreadRemote(t) {
 			h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{r, t})
 		}

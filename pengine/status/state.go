@@ -55,6 +55,7 @@ func (c *Cluster) unpackStatus() {
 		}
 	}
 	c.stopOnMigrationTargets()
+	c.recoverFailedMigrations()
 	c.fenceUnprobedTargets()
 }
 
