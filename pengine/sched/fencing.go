@@ -248,6 +248,19 @@ func (s *scheduler) shutdownOp(n *node) *action {
 	return a
 }
 
+// probeBeforeShutdown makes a node's shutdown wait for the probes on that node, because they may find a
+// resource that has to be stopped first. It skips probes that wait for other actions, which might never run.
+func (s *scheduler) probeBeforeShutdown() {
+	for _, a := range s.actions {
+		if a.rsc == nil || a.node == nil || !a.node.Shutdown || !a.isProbe() || !s.c.IsRunByQuorate() {
+			continue
+		}
+		if !slices.ContainsFunc(a.before, func(in *orderingEdge) bool { return in.rel != 0 && in.action.belongsInGraph() }) {
+			order(a, s.singletons[taskShutdown+"-"+a.node.Name], relOrdered)
+		}
+	}
+}
+
 // fenceGuest fences a guest node by recovering the resource that launches it.
 func (s *scheduler) fenceGuest(n *node) {
 	op := "off"

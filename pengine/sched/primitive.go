@@ -137,7 +137,9 @@ func (p primitive) createActions() {
 			needStop = true
 		case status.MultipleUnexpected:
 			needStop = true
-			r.mark(stopUnexpected)
+			if r.mayKeepExpectedCopy() {
+				r.mark(stopUnexpected)
+			}
 		}
 	}
 	// Ignore a start that is pending on a lost node if the resource is already active on its

@@ -67,7 +67,7 @@ func Schedule(in Input) (*Result, error) {
 		if s.updateStrandedTasks() || s.updateFutileActions() {
 			continue
 		}
-		if impossible := s.impossibleMigrations(); len(impossible) > 0 {
+		if impossible := append(s.impossibleMigrations(), s.interruptedCopies()...); len(impossible) > 0 {
 			// Schedule again, and this time stop and start these resources.
 			noMigration = append(noMigration, impossible...)
 			continue
@@ -116,6 +116,7 @@ func runStages(
 		s.awaitPendingStarts,
 		s.probeBeforeDisconnecting,
 		s.probeBeforePromoting,
+		s.probeBeforeShutdown,
 		s.awaitRelatedProbes,
 		s.awaitHiddenDependents,
 		s.awaitRemotePrerequisites,

@@ -34,7 +34,7 @@ type scheduler struct {
 	simpleNodeNames bool                // node names are unique and there are no guest nodes
 	orderings       []*ordering         // ordering constraints that applyOrderings will process
 	locations       []*location         // in the order in which they were unpacked
-	noMigration     []string            // IDs of the resources that an earlier round could not migrate
+	noMigration     []string            // IDs of the resources that an earlier round could neither migrate nor keep running
 	futile          futileActions
 	stranded        strandedTasks
 	withheld        withheldActions
