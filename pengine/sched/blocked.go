@@ -39,13 +39,34 @@ func (h *roleHolds) add(r *rsc, task string, blocked *rsc) {
 	h.add(r, taskStop, blocked)
 }
 
+// isAlreadyEnded reports whether the action belongs to the stop or demotion of a clone or bundle in which no instance
+// has the role to end. Such an action is unrunnable only because there is nothing to do, so it must not block others.
+func (a *action) isAlreadyEnded() bool {
+	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
+		return false
+	}
+	var hasRole func(*rsc) bool
+	switch instanceTask(a) {
+	case taskStop, taskStopped:
+		hasRole = func(p *rsc) bool { return len(p.ActiveOn) > 0 }
+	case taskDemote, taskDemoted:
+		// After a failed demotion, [scheduler.awaitStopsAfterFailedDemotions] makes the others wait for the stop.
+		hasRole = func(p *rsc) bool { return p.Role == status.RolePromoted || p.Is(status.DemoteFailed|status.Blocked) }
+	default:
+		return false
+	}
+	return !slices.ContainsFunc(a.rsc.primitives(), hasRole)
+}
+
 // hasLastingRole reports whether a primitive is active on a node that is not about to be fenced. If the
 // task is a demotion, the primitive must also be promoted, or have failed to demote.
 func (r *rsc) hasLastingRole(task string) bool {
 	if task == taskDemote && r.Role != status.RolePromoted && !r.Is(status.DemoteFailed) {
 		return false
 	}
-	return slices.ContainsFunc(r.ActiveOn, func(n *node) bool { return !n.Unclean && !n.RemoteReset })
+	return slices.ContainsFunc(r.ActiveOn, func(n *node) bool {
+		return !n.Unclean && !n.RemoteReset || !n.Remote && !r.s.c.CanFence(n)
+	})
 }
 
 // keepPrerequisitesOfBlocked keeps the prerequisites of blocked resources in their current roles. It
@@ -77,6 +98,7 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 		}
 		for _, held := range h.list {
 			changed = held.enforce(h.blocked[held]) || changed
+			changed = held.blockReplacements(h.blocked[held]) || changed
 		}
 		s.settleCollectiveOrders()
 	}
@@ -172,6 +194,27 @@ func (held heldRole) enforce(blocked *rsc) (changed bool) {
 		changed = true
 		if held.task == taskDemote {
 			r.top().blockNewPromotions(a)
+		}
+	}
+	return changed
+}
+
+// blockReplacements keeps the other instances of an anonymous clone from starting on a node that the held instance
+// cannot leave. It reports whether it has blocked any start.
+func (held heldRole) blockReplacements(blocked *rsc) (changed bool) {
+	r, cause := held.rsc, blocked.latestAction("", taskStop, nil)
+	if held.task != taskStop || cause == nil || !r.top().isAnonymousClone() {
+		return false
+	}
+	for _, other := range r.top().primitives() {
+		if n := other.node(); other == r || other.XMLID() != r.XMLID() || !r.activeOn(n) || other.activeOn(n) {
+			continue
+		}
+		for _, a := range other.findTask(taskStart, nil, false) {
+			if a.is(runnable) {
+				a.block(cause)
+				changed = true
+			}
 		}
 	}
 	return changed

@@ -177,7 +177,8 @@ func (r *rsc) tryKeepOnNode(current *node, perNode, left int) bool {
 
 // nodeToKeep returns the instance's current node if the instance should stay there, or nil.
 func (r *rsc) nodeToKeep(optimal int) *node {
-	if len(r.ActiveOn) == 0 || !r.has(unassigned) || r.Is(status.Failed) {
+	canLeave := r.Is(status.Managed) || !r.s.c.IsRunByQuorate()
+	if len(r.ActiveOn) == 0 || !r.has(unassigned) || r.Is(status.Failed) && canLeave {
 		return nil
 	}
 	n := r.homeNode()

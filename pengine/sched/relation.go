@@ -522,7 +522,7 @@ func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags
 }
 
 func updateAsymmetric(first, then *action) {
-	if then.rsc == nil || first.is(runnable) {
+	if then.rsc == nil || first.is(runnable) || first.isAlreadyEnded() {
 		return
 	}
 	if then.is(optional) {
