@@ -99,7 +99,7 @@ func (s *scheduler) blockHiddenResources(n *node) {
 }
 
 // probeBeforeDisconnecting makes the stop or migration of a connection wait for the probes that
-// use the connection. The stop also waits for demotions.
+// use the connection.
 func (s *scheduler) probeBeforeDisconnecting() {
 	for _, probe := range s.actions {
 		if !probe.is(beforeReconnect) || !probe.belongsInGraph() {
@@ -111,7 +111,6 @@ func (s *scheduler) probeBeforeDisconnecting() {
 			}
 		}
 	}
-	s.demoteBeforeDisconnecting()
 }
 
 // demoteBeforeDisconnecting makes the stop of a remote node's connection wait for the demotions on that node. A

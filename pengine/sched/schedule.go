@@ -115,6 +115,7 @@ func runStages(
 		s.awaitFencingOfPromotedReplicas,
 		s.awaitPendingStarts,
 		s.probeBeforeDisconnecting,
+		s.demoteBeforeDisconnecting,
 		s.probeBeforePromoting,
 		s.probeBeforeShutdown,
 		s.awaitRelatedProbes,
