@@ -128,6 +128,9 @@ func (w *world) checkRecovery() bool {
 		default:
 			kind, what = w.missingRecovery(root, able)
 		}
+		for _, m := range able {
+			m.disk.replaced = m.disk.replaced && (kind != "" || !rc.settled)
+		}
 	}
 	if kind == "" {
 		rc.since, rc.waited = 0, 0

@@ -82,7 +82,7 @@ func (l *writeLog) weakenAll() {
 // replaceDisk replaces a machine with a new machine that has an empty disk.
 func (w *world) replaceDisk(m *machine) {
 	m.powerOff("it is replaced")
-	m.disk = cibDisk{}
+	m.disk = cibDisk{replaced: true}
 	w.ledger.wiped = true
 	for _, n := range w.ledger.notes {
 		holders := 0

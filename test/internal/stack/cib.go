@@ -26,6 +26,9 @@ const (
 
 // A cibDisk is the directory in which a node stores its CIB.
 type cibDisk struct {
+	// replaced is set from the replacement of the disk until the cluster has settled with this node.
+	replaced bool
+
 	stored    *etree.Element // nil on an empty disk
 	mark      replica.Mark
 	fullUntil time.Duration
