@@ -40,7 +40,9 @@ func (e *Engine) feed(x step.Feed) {
 	}
 	name, err := e.cfg.Feed(ctx, x.Timeout)
 	e.post(step.Fed{Timeout: x.Timeout, Name: name, Err: err})
-	e.keepLease(x.Lease)
+	if err == nil { // The stored lease describes the last feed that succeeded.
+		e.keepLease(x.Lease)
+	}
 }
 
 func (e *Engine) keepLease(l step.Lease) {

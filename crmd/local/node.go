@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -59,7 +60,7 @@ func New(c *view.Cluster) *Node {
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// An earlier controller that left the watchdog armed may have retracted its record in this node's CIB only.
 	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
-	l.lease = inheritLease(c.Cfg.Lease)
+	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
@@ -121,10 +122,10 @@ func (l *Node) Configured() {
 	l.noteMigratableResources()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// Read the watchdog's state from the CIB, because the previous controller may have been killed with the
-		// watchdog armed. That state could instead date from before a reboot, so it is discarded if the first attempt
-		// to feed the watchdog fails.
-		w.armed = fencing.Armed(l.NodeState(l.uuid))
+		// The previous controller may have been killed with the watchdog armed. Its lease says so, unless it ran an
+		// older release or could not store the lease. The CIB is the fallback. The state there could date from before
+		// a reboot, so it is discarded if the first attempt to feed the watchdog fails.
+		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0
 		l.watchdogTick()

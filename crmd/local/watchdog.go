@@ -39,6 +39,7 @@ type watchdog struct {
 	fedAt     time.Duration // when the watchdog was last fed
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
 	inherited bool          // an earlier controller may have armed the watchdog
+	leftArmed time.Duration // the timeout that the previous controller left, until the first tick takes it over
 	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
@@ -171,6 +172,7 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 		feed := step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono}
 		if timeout > 0 { // The next controller takes a stored lease as a sign that the watchdog is armed.
 			feed.Lease = l.usableLease()
+			feed.Lease.Timeout, feed.Lease.FedAt = timeout, l.Now.Mono
 		}
 		l.Emit(feed)
 	}
@@ -224,10 +226,11 @@ func (l *Node) Fed(ev step.Fed) {
 	w := &l.watchdog
 	wasArmed := w.armed
 	refused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor disarms a device that refuses a timeout.
+	due := max(w.fedAt, l.Cfg.Lease.FedAt) + w.armed
 	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
-	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // In all other cases, the watchdog is still armed.
+	case w.armed == 0 || refused || l.Now.Mono >= due: // In all other cases, the watchdog is still armed.
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// Watchdog fencing is disabled while a controller restarts. The new controller must disarm the watchdog that the
+// previous one armed, and must not arm it again.
+func TestRestartedControllerDisarmsTheWatchdogThatItInherits(t *testing.T) {
+	for name, meanwhile := range map[string]func(c *cluster, n *simNode){
+		"control":            func(*cluster, *simNode) {},
+		"the status is lost": func(c *cluster, _ *simNode) { c.dc().eraseStatus() },
+		"the executor restarts too": func(c *cluster, n *simNode) {
+			n.noWatchdog = true // Every feed fails.
+			c.after(2*time.Second, func() { n.noWatchdog = false })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := armedCluster(t, watchdogConfig())
+			dc := c.dc()
+			n := c.nodes[(dc.i+1)%3]
+			c.prefer(n)
+			c.killCRM(n.i, time.Second)
+			meanwhile(c, n)
+			dc.changeOption("stonith-watchdog-timeout", "0")
+			c.runFor(30 * time.Second)
+			feeds := n.feeds
+			dc.changeOption("batch-limit", "7")
+			if c.runFor(30 * time.Second); c.resets > 0 || n.feeds != feeds {
+				c.fatalf("%d resets, and %d feeds after the watchdog was disarmed", c.resets, n.feeds-feeds)
+			}
+		})
+	}
+}
