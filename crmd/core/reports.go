@@ -58,6 +58,7 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	default:
 		report := c.newFencingReport(e)
 		report.ProvesIdle = v.IsWatchdog(e.Device) && !r.JoinedAfter(ordered.At)
+		report.CoversReturn = v.SendsPills(e.Device) && ordered.Set && r.OnlyReenteredAfter(ordered.At)
 		r.Fence(report, v.Now.Mono)
 		c.reviewReports()
 	}

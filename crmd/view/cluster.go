@@ -266,6 +266,13 @@ func (c *Cluster) IsWatchdog(device string) bool {
 	})
 }
 
+// SendsPills reports whether a fence device fences by writing a poison pill to SBD disks.
+func (c *Cluster) SendsPills(device string) bool {
+	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool {
+		return d.ID == device && fencing.SendsPills(d.Agent)
+	})
+}
+
 func wireEvents(list []fencing.Event) []wire.FenceEvent {
 	out := make([]wire.FenceEvent, 0, len(list))
 	for _, e := range slices.Backward(list) {

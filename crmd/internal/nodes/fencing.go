@@ -17,8 +17,8 @@ import (
 // Such a report is therefore confirmed in only two cases. Either the node leaves the ring
 // in time, or the node's controller exits and the CIB shows that it has stopped all resources.
 // The exit alone proves nothing, because the controller may have been leaving in maintenance
-// mode before it received the report. The exception is a wait for a watchdog; see
-// [Report.ProvesIdle].
+// mode before it received the report. The exceptions are a wait for a watchdog and a poison
+// pill; see [Report.ProvesIdle] and [Report.CoversReturn].
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -31,6 +31,10 @@ type Report struct {
 	// ProvesIdle is set if the result proves that nothing runs on the node, even if the machine was not reset. If the
 	// node has no controller, its fencing is then confirmed although the node stays in the ring.
 	ProvesIdle bool
+	// CoversReturn is set if the node returned to the ring while a poison pill was in its slot. A node that boots with a
+	// pill starts no controller until after the sender has finished. If the node has no controller, the result therefore
+	// counts as if the node had stayed away.
+	CoversReturn bool
 	// LeaveBy is the latest time at which the ring would notice that the machine was
 	// switched off. A node that leaves the ring after this time survived the fencing and
 	// may still be running.
@@ -55,7 +59,8 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:
 		return // The node came back while the administrator's confirmation was in transit.
-	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced), report.ProvesIdle && !r.hasController():
+	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced),
+		(report.ProvesIdle || report.CoversReturn) && !r.hasController():
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
 		return // A second report does not extend the deadlines.
@@ -84,6 +89,12 @@ func (r *Record) endReport(now time.Duration) {
 
 // JoinedAfter reports whether a controller of the node has completed a join after the given time.
 func (r *Record) JoinedAfter(at time.Duration) bool { return r.identity.joinedAt > at }
+
+// OnlyReenteredAfter reports whether the node has been away, entered the ring again after the given time, and has not
+// completed a join since that time.
+func (r *Record) OnlyReenteredAfter(at time.Duration) bool {
+	return r.Away() && r.identity.enteredAt > at && !r.JoinedAfter(at)
+}
 
 // IsFenced reports whether an earlier fencing still covers the node, so that no device has to run again.
 func (r *Record) IsFenced() bool {

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// withSlowSBD returns a cluster in which r0 runs on node3 and a poison pill takes two minutes. A pill does not reset a
+// node that is in the ring, as is the case while the node's watcher waits for an older pill to expire.
+func withSlowSBD(t *testing.T) *cluster {
+	t.Helper()
+	c := withSBD(t, withOption(fencedConfig(), "stonith-timeout", "150s"), "lrmd")
+	c.pinToNode3()
+	c.devicesLie, c.fenceAnswerDelay = true, 2*time.Minute
+	return c
+}
+
+// The target reboots in less than msgwait. Its messaging daemon enters the ring, but its executor and controller do not
+// start until the pill has expired. A second pill would make them wait again.
+func TestPoisonPillFencesANodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
+	c := withSlowSBD(t)
+	c.crash(2)
+	c.runFor(time.Minute)
+	c.bootWithoutController(2)
+	c.waitFor("recovery", 70*time.Second, c.allRunning)
+	c.runFor(time.Minute)
+	c.nodes[2].startCRM()
+	if c.runFor(3 * time.Minute); len(c.fenceRuns) != 1 || c.runningOn("r0") != "node3" {
+		c.fatalf("after %d poison pills, r0 runs on %q", len(c.fenceRuns), c.runningOn("r0"))
+	}
+}
+
+func TestPoisonPillFailsIfTheTargetNeverLeavesTheRing(t *testing.T) {
+	c := withSlowSBD(t)
+	c.killCRM(2, time.Hour)
+	if c.runFor(10 * time.Minute); len(c.fenceRuns) < 2 || c.runningOn("r0") != "node3" {
+		c.fatalf("after %d poison pills, r0 runs on %q", len(c.fenceRuns), c.runningOn("r0"))
+	}
+}
