@@ -310,13 +310,9 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 // onFenced handles a finished fencing operation.
 func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
-	if e.Abandoned {
-		if f.Remote(e.Target) != "" {
-			f.transitions.schedule("the fencing of a remote node was abandoned")
-		}
-		return // the operation belonged to another DC
-	}
-	if e.Withdrawn() {
+	if e.Abandoned || e.Withdrawn() {
+		// During a merge, another DC may abandon a request of this DC. The log accepts no second result for that
+		// request, so the graph must not keep waiting for one.
 		f.onInconclusiveFencing(e)
 		return
 	}

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A fencing waits for an "on" agent when another node is briefly isolated. As the DC of its own partition, that node
+// closes the operation as abandoned, and its message is delivered after the merge. The real DC must still recover
+// the target's resources.
+func TestRecoveryContinuesIfAnotherDCAbandonsTheFencingDuringAMerge(t *testing.T) {
+	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
+		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
+		dc := c.dc()
+		lost, isolated := c.nodes[(dc.i+1)%5], c.nodes[(dc.i+2)%5]
+		c.killCRM(isolated.i, 100*time.Millisecond) // The younger controller loses the election after the merge.
+		c.runFor(5 * time.Second)
+		c.prefer(lost)
+		c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
+		c.runFor(5 * time.Second)
+		c.deadDevice = "fence"
+		dc.handleEvent(step.Fence{Token: 7777, Node: lost.name, Action: "on", Timeout: 20 * time.Second})
+		c.runFor(time.Second)
+		c.deadDevice = ""
+		c.crash(lost.i)
+		c.runFor(5 * time.Second)
+		c.split(map[int]int{isolated.i: 1})
+		for isolated.core.dc == nil {
+			c.runFor(time.Millisecond)
+		}
+		c.runFor(5*time.Second - early)
+		c.heal()
+		c.awaitRecovery(5 * time.Minute)
+	}
+}
