@@ -44,6 +44,9 @@ func (d *Device) problems(c *status.Cluster) []string {
 			list = append(list, d.ID+": "+name+" has quotation marks, which count as part of the names: leave them out")
 		}
 	}
+	if action := d.Params["action"]; action != "" && action != "reboot" {
+		list = append(list, d.ID+": the parameter action is ignored: use pcmk_reboot_action or pcmk_off_action")
+	}
 	for _, name := range d.Options.HostList {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_list", name)...)
 	}

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// Old configurations use action=off to keep a fenced machine off. The parameter never reaches the agent.
+func TestIgnoredActionParameterDrawsAWarning(t *testing.T) {
+	for action, want := range map[string]bool{"off": true, "reboot": false, "": false} {
+		root, err := document.Parse([]byte(`<cib><configuration><crm_config/><nodes/><resources>
+<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="i">
+<nvpair id="a" name="action" value="` + action + `"/></instance_attributes></primitive>
+</resources><constraints/></configuration><status/></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(Problems(root, wall), "\n"); strings.Contains(got, "pcmk_reboot_action") != want {
+			t.Errorf("action=%s: got the warnings %q", action, got)
+		}
+	}
+}
