@@ -22,6 +22,7 @@ import (
 
 func newFencer(c *view.Cluster) *fencer {
 	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), postponed: map[string]string{}}
+	f.unfenceIDs = map[string]string{}
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	return f
@@ -69,16 +70,17 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 // describeTarget returns what is known about a fencing target, for use by the fencing
 // coordinator.
 func (f *fencer) describeTarget(target string) fencing.Target {
-	unplanned := f.planned != nil && !f.planned[strings.ToLower(target)]
+	planned := f.planned[strings.ToLower(target)]
+	unplanned := f.planned != nil && !planned
 	n := f.Peers.ByName(target)
 	if n == nil {
-		return fencing.Target{Unplanned: unplanned}
+		return fencing.Target{Planned: planned, Unplanned: unplanned}
 	}
 	r := f.Record(n)
 	return fencing.Target{
 		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Recovered: f.Recovered(n),
 		Quorate: r.Working() && f.Quorum.Quorate, UpSince: r.UpSince().At, HasUpSince: r.UpSince().Set,
-		Unplanned: unplanned, OutOfReach: f.OutOfReach(n),
+		Planned: planned, Unplanned: unplanned, OutOfReach: f.OutOfReach(n),
 	}
 }
 
@@ -149,8 +151,12 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		return
 	}
 	f.Log(step.Warn, "Requesting fencing ("+action+") targeting node "+target, "action", a.ID)
+	id := f.Cfg.NewID()
+	if action == "on" {
+		f.unfenceIDs[strings.ToLower(target)] = id
+	}
 	f.startFencing(fencing.Request{
-		ID: f.Cfg.NewID(), Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
+		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
 		// The request is dropped if its condition ceases to hold. If there is another reason to fence the node, the
@@ -332,15 +338,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 	}
 	n := f.Peers.ByName(e.Target)
 	if e.Action == "on" {
-		if f.EndsCutOff(e) {
-			f.states.clearCutOff(n)
-		}
-		// Only the DC's own unfencing completes the graph's action. A client's "on" request may merely have switched
-		// the power on.
-		if strings.HasPrefix(e.Client, fencing.Controller) {
-			f.transitions.noteUnfenced(e.Target)
-			f.transitions.confirmFencing(e, false)
-		}
+		f.onUnfenced(n, e)
 		return
 	}
 	if n == nil && !e.Back {
@@ -360,6 +358,24 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return
 	}
 	f.confirmDown(n, e)
+}
+
+// onUnfenced handles a successful "on" operation. The graph's action succeeds only through an operation that was begun
+// for it. An earlier operation may have used outdated device parameters, and a client's "on" request may merely have
+// switched the power on.
+func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
+	if f.EndsCutOff(e) {
+		f.states.clearCutOff(n)
+	}
+	switch {
+	case e.ID != f.unfenceIDs[strings.ToLower(e.Target)]:
+	case e.Joined:
+		f.transitions.invalidate("the unfencing of " + e.Target + " was begun for an earlier plan")
+		f.transitions.confirmFencing(e, true)
+	default:
+		f.transitions.noteUnfenced(e.Target)
+		f.transitions.confirmFencing(e, false)
+	}
 }
 
 // onNonPeerFenced handles the successful fencing of a target that the ring does not know.

@@ -33,6 +33,9 @@ type Target struct {
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
 	OutOfReach string
+	// Planned is set if the scheduler's latest transition fences the node. The cluster's unfencing of the node then
+	// runs no further device, because the fencing would have to wait for it.
+	Planned bool
 }
 
 // wasUpAt reports whether the node is known not to have rebooted since the specified time.
@@ -168,7 +171,7 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	l := o.levels[0]
 	switch {
-	case o.superseded:
+	case o.superseded, o.req.Action == "on" && o.req.isFromCluster() && c.target(m, o.req.Target).Planned:
 		return supersededWhy(o.req.Target)
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
