@@ -135,9 +135,9 @@ func (c *Core) setMergedVersion(root *etree.Element, changed bool) {
 	if changed {
 		version.NumUpdates++
 	}
-	highest, epochTaken := version, false
+	highest, epochTaken, config := version, false, configDigest(root)
 	for _, st := range c.sync.states {
-		if c.hasTerms() && compareEpochs(st.Version, version) == 0 && !c.record.contains(st.Record.Last) {
+		if c.hasTerms() && compareEpochs(st.Version, version) == 0 && st.Config != config {
 			epochTaken = true
 		}
 		if st.Version.Compare(highest) > 0 {

@@ -83,3 +83,30 @@ func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 		}
 	}
 }
+
+// The controller of an isolated node changes the configuration, and so reaches the same epoch as the
+// majority does with an acknowledged write. A patchset that was computed from the isolated node's
+// configuration must be refused after the merge, because it would undo that write.
+func TestPatchsetFromIsolatedNodeDoesNotUndoWriteOfSameEpoch(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	first, loser := w.nodes[0], w.nodes[2]
+	w.request(first, cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="db" class="lsb" type="old"/>`)})
+	w.drain()
+	w.isolate(loser)
+	w.drain()
+	w.request(loser, cib.Request{Op: cib.OpCreate, Section: "nodes", HeldOnly: true, Data: []byte(`<node id="3" uname="c"/>`)})
+	w.request(first, cib.Request{Op: cib.OpModify, Section: "resources", Data: []byte(`<primitive id="db" type="new"/>`)})
+	w.drain()
+	read := loser.core.Root()
+	next := document.Clone(read)
+	document.Set(document.ByID(next, "primitive", "db"), "description", "database")
+	diff := patch.Make(read, next)
+	patch.IgnoreStatusVersion(diff, read)
+	w.healAndDrain()
+	w.request(loser, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+	w.drain()
+	if got := document.Get(document.ByID(first.core.Root(), "primitive", "db"), "type"); got != "new" {
+		t.Errorf("the type is %q, so the acknowledged write is lost", got)
+	}
+}

@@ -112,6 +112,7 @@ type statement struct {
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`
+	Config     string `codec:"cd,omitempty"` // see [configDigest]
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`

@@ -97,7 +97,8 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 	if c.supported.Newest < versionTerms {
 		return st
 	}
-	st.Record, st.Configured, st.Own = c.record, isConfigured(c.root), c.ownAttrs()
+	st.Record, st.Own = c.record, c.ownAttrs()
+	st.Configured, st.Config = isConfigured(c.root), configDigest(c.root)
 	st.InTerm, st.LostQuorum = c.auth.established, c.lostQuorum
 	st.HoldsTicket = len(c.grants) > 0 && c.auth.standing > standingNone && !c.lostQuorum
 	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
