@@ -33,7 +33,8 @@ type Core struct {
 	record  record
 	// The section field identifies the status section. Each process starts with a new, empty section, and
 	// a synchronization gives all members the identity of the chosen one. Older releases have none.
-	section string
+	section        string
+	sectionHadTerm bool // see [statement.SectionHadTerm]
 
 	supported  protocol.Range // protocol versions that this replica supports
 	negotiated negotiation    // protocol version agreed at the latest synchronization

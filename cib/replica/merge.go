@@ -86,7 +86,7 @@ func configDigest(root *etree.Element) string {
 // adoptRecord adopts the replication record of the document that the synchronization
 // chose.
 func (c *Core) adoptRecord(ch choice) {
-	c.presentVoters, c.section = nil, ""
+	c.presentVoters, c.section, c.sectionHadTerm = nil, "", false
 	if !c.hasTerms() {
 		// This group uses an older protocol without election terms. Drop the stored term,
 		// because it would soon be out of date.
@@ -107,7 +107,7 @@ func (c *Core) adoptRecord(ch choice) {
 	// section, which may be outdated if the member had lost quorum.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate
 	source := c.sync.states[ch.status]
-	c.record, c.section = merged, source.Section
+	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
 		c.section = branchOf(c.section, c.tag) // other replicas have continued without this section
 	}

@@ -132,6 +132,8 @@ type statement struct {
 	Own       *ownAttrs   `codec:"ow,omitempty"`
 	// Section is the identity of the status section that the member offers.
 	Section string `codec:"sc,omitempty"`
+	// SectionHadTerm is set if a group has established a [term] with that section.
+	SectionHadTerm bool `codec:"st,omitempty"`
 }
 
 // part is one chunk of the configuration or the status that is sent in a synchronization.

@@ -154,12 +154,14 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Running, y.Running),
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
-			compareBool(x.InTerm || x.Quorate || x.HoldsTicket, y.InTerm || y.Quorate || y.HoldsTicket),
+			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
 			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
+			// A rebooted node has the term on its disk, but its status section is new and knows nothing of that term.
+			compareBool(x.SectionHadTerm, y.SectionHadTerm),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
 			s.compareByVersion(a, b),
@@ -169,6 +171,19 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 		return config
 	}
 	return status
+}
+
+// hasQuorum reports whether the status section of member m comes from a group with quorum. A paused node
+// never sees that it has lost quorum. Its claim is therefore ignored if another running member knows of
+// a later major [term], and offers a section that is not new.
+func (s statements) hasQuorum(m messaging.MemberID) bool {
+	own := s[m]
+	for _, other := range s {
+		if other.Running && other.SectionHadTerm && other.Record.ID == own.Record.ID && other.Record.supersedes(&own.Record) {
+			return false
+		}
+	}
+	return own.InTerm || own.Quorate || own.HoldsTicket
 }
 
 // withHighestKey returns the members for which the key function gives the highest value.

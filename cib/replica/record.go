@@ -159,6 +159,12 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
+// supersedes reports whether the latest [term] of another record of the same document has certainly ended.
+// A major term ends with the next one of the same nodes, but a minor term may continue beside it.
+func (r *record) supersedes(other *record) bool {
+	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
+}
+
 // lastWriteTerm returns the [term] of the latest write with quorum, even if that write changed nothing.
 func (r *record) lastWriteTerm() term {
 	if r.Repeated.compare(r.Written.Term) > 0 {

@@ -102,7 +102,7 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 	st.InTerm, st.LostQuorum = c.auth.established, c.lostQuorum
 	st.HoldsTicket = len(c.grants) > 0 && c.auth.standing > standingNone && !c.lostQuorum
 	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
-	st.Section = c.section
+	st.Section, st.SectionHadTerm = c.section, c.sectionHadTerm
 	if c.mayResume() {
 		st.Resumed, st.ResumedAt, st.Section = true, c.resume.Version, c.resume.Section
 	}

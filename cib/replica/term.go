@@ -135,7 +135,7 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 
 func (c *Core) establishTerm() {
 	c.auth.established, c.promiseAt, c.lostQuorum = true, 0, false
-	c.fresh.upToDate = true
+	c.fresh.upToDate, c.sectionHadTerm = true, true
 	c.record.Term = c.auth.term
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.Voter = c.auth.nodes, true

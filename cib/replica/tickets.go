@@ -107,9 +107,7 @@ func (d denials) exceed(known denials, ticket string) bool {
 //
 // The counts are not ignored if the other record's latest term is a minor one. A group with a minor
 // term may have acknowledged a revocation at any time, even after such a grant.
-func (r *record) supersedesDenials(other *record) bool {
-	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
-}
+func (r *record) supersedesDenials(other *record) bool { return r.supersedes(other) }
 
 // trackTickets records the ticket grants that a write created or revoked, and reports whether the
 // write revoked a ticket. It identifies the write by sender and sequence number, because positions

@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/messaging"
+)
+
+// All nodes but the first lose power at once. Some of them boot, and form a ring without quorum before
+// they meet the survivor. Their status section is new, and must not replace the one that the cluster
+// had. Otherwise the ticket is dropped, and the cluster forgets what the absent nodes were running.
+func TestStatusSectionOfRebootedNodesDoesNotReplaceThatOfSurvivor(t *testing.T) {
+	for name, tc := range map[string]struct{ nodes, rebooted, updates int }{
+		"control":                             {nodes: 3, rebooted: 1},
+		"the new section has more updates":    {nodes: 3, rebooted: 1, updates: 5},
+		"the new section has a greater group": {nodes: 5, rebooted: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, tc.nodes, nil)
+			w.quiet = true
+			survivor, rebooted := w.nodes[0], w.nodes[1:1+tc.rebooted]
+			w.setTicket(survivor, true)
+			w.drain()
+			w.isolate(survivor)
+			for _, n := range w.nodes[1:] {
+				w.crash(n)
+			}
+			w.setAttrOf(survivor, survivor, "pingd", "1")
+			for _, n := range rebooted {
+				w.start(n)
+			}
+			for i := range tc.updates {
+				data := fmt.Appendf(nil, `<node_state id="2" dc-stamp="%d"/>`, i)
+				w.request(rebooted[0], cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
+			}
+			w.drain()
+			w.split(1)
+			w.drain()
+			wantDropped(t, survivor, false, otherStatus)
+		})
+	}
+}
+
+// Node 3 is paused while node 2 is down, so it never sees a loss of quorum. Nodes 1 and 2 then form a
+// majority and are granted a ticket. Node 2 fails again before node 3 resumes. The status section of
+// node 3 still claims quorum, but it has missed a term, and must not replace that of node 1.
+func TestStatusSectionOfPausedNodeDoesNotReplaceLaterOne(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	survivor, other, paused := w.nodes[0], w.nodes[1], w.nodes[2]
+	setHaveQuorum := func(value int) {
+		w.request(survivor, cib.Request{Op: cib.OpModify, HeldOnly: true, Data: fmt.Appendf(nil, `<cib have-quorum="%d"/>`, value)})
+		w.drain()
+	}
+	setHaveQuorum(1)
+	w.crash(other)
+	w.drain()
+	w.isolate(paused)
+	paused.inbox = nil
+	w.start(other)
+	w.setTicket(survivor, true)
+	w.drain()
+	w.crash(other)
+	setHaveQuorum(0)
+	w.split(1)
+	for _, ev := range paused.inbox {
+		if view, ok := ev.(*View); ok {
+			view.Change.Left = []messaging.MemberChange{{Member: survivor.member, Reason: messaging.ReasonNodeDown}}
+		}
+	}
+	w.drain()
+	wantDropped(t, survivor, false, otherStatus)
+}
