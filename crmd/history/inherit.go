@@ -4,6 +4,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -34,7 +35,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
 		sequence = max(sequence, n)
 	}
-	previous := r.Records[r.ID+"_last_0"]
+	previous := r.lastRecord()
 	recovered := status.RecoveredAfter(previous, r.Records[r.ID+"_last_failure_0"])
 	for _, e := range records {
 		if recovered != "" && document.ID(e) == r.ID+"_last_0" {
@@ -51,9 +52,17 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 			document.Set(e, status.RoleAttr, status.RolePromoted.String())
 		}
 		if res.Op.Action == "promote" || res.Op.Action == "demote" {
-			inheritDigests(e, previous)
+			inheritDigests(e, cmp.Or(previous, erased.lastRecord()))
 		}
 	}
+}
+
+// lastRecord returns the record RSC_last_0. It returns nil if there is none, or if r is nil.
+func (r *Resource) lastRecord() *etree.Element {
+	if r == nil {
+		return nil
+	}
+	return r.Records[r.ID+"_last_0"]
 }
 
 // staysPromoted reports whether an instance may have been promoted before a result that does not show its role. The
