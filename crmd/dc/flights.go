@@ -92,9 +92,17 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
+//
+// A transition does not wait for every action, so it may have ended by now. If the scheduler run in progress began
+// before that, its plan must not take the action over as running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)
+	} else if ended := t.concurrent; ended != nil {
+		if id, found := ended.ledger.Find(key); found {
+			delete(ended.flights, id)
+			ended.ledger.Ended(id, err != nil)
+		}
 	}
 }
 
