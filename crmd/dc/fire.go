@@ -4,16 +4,19 @@
 package dc
 
 import (
+	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -117,8 +120,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 		return
 	}
 	op := a.Attr("CRM_meta_op")
-	if id := a.Primitive.ID + "_last_failure_0"; op == "" && t.Speakers.Version() >= 2 {
-		t.writer.deleteStatus(a.OnNodeUUID, view.RecordPath(a.OnNodeUUID, a.Primitive.ID, id), nil)
+	if op == "" && t.Speakers.Version() >= 2 {
+		t.deleteLastFailure(a.OnNodeUUID, a.Primitive.ID)
 		t.Send(&wire.Message{Expired: &wire.Expired{Node: a.OnNode, Resource: a.Primitive.ID}})
 		t.schedule("a failure has expired")
 	}
@@ -133,6 +136,21 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 		pending++
 		t.writer.setAttr(up, done)
 	}
+}
+
+// deleteLastFailure deletes the record of a resource's last failure, unless another failure replaces it before the
+// deletion applies. The node does not write that failure a second time.
+func (t *transitions) deleteLastFailure(uuid, rsc string) {
+	id := rsc + "_last_failure_0"
+	record := document.ChildWith(t.HistoryOf(uuid, rsc), "lrm_rsc_op", "id", id)
+	if record == nil {
+		return
+	}
+	path := view.RecordPath(uuid, rsc, id)
+	if n, err := strconv.Atoi(document.Get(record, status.SequenceAttr)); err == nil {
+		path += fmt.Sprintf("[@%s='%d']", status.SequenceAttr, n)
+	}
+	t.writer.deleteStatus(uuid, path, nil)
 }
 
 // onActionTimeout handles an action that has no result in time. The transition engine has

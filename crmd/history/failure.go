@@ -22,13 +22,26 @@ func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 // failure is copied to the monitor's own record. Otherwise the scheduler might never see it, because the executor does
 // not report the same result twice.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
-	old := r.Records[r.failureID()]
-	key := document.Get(old, "operation_key")
-	monitor, runs := r.Recurring[key]
-	if !runs || monitor.UserData != document.Get(old, "transition-key") ||
-		document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
+	key := document.Get(r.Records[r.failureID()], "operation_key")
+	if document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
 		return nil
 	}
+	return r.copyOngoingFailure()
+}
+
+// isOfRunningMonitor reports whether a record belongs to a recurring operation that the executor still repeats.
+func (r *Resource) isOfRunningMonitor(record *etree.Element) bool {
+	monitor, runs := r.Recurring[document.Get(record, "operation_key")]
+	return runs && monitor.UserData == document.Get(record, "transition-key")
+}
+
+// copyOngoingFailure returns the last failure as the own record of its monitor, if that monitor is still failing.
+func (r *Resource) copyOngoingFailure() []*etree.Element {
+	old := r.Records[r.failureID()]
+	if !r.isOfRunningMonitor(old) {
+		return nil
+	}
+	key := document.Get(old, "operation_key")
 	if own := r.Records[key]; own != nil && !IsPending(own) && status.NewerOp(own, old) > 0 {
 		return nil // the monitor has succeeded since
 	}
@@ -36,6 +49,23 @@ func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	document.Set(moved, "id", key)
 	document.Set(moved, "crm-debug-origin", string(OriginRefresh)) // so that the DC does not raise the fail count again
 	return []*etree.Element{moved}
+}
+
+// ClearFailures deletes the resource's failures, except that each monitor that is still failing keeps its failure in its
+// own record. It returns the records to write to the CIB and the IDs of those to delete.
+func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) {
+	written = r.copyOngoingFailure()
+	for _, e := range written {
+		r.store(e)
+	}
+	deleted = slices.DeleteFunc(r.DisplacedFailures(), func(id string) bool { return r.isOfRunningMonitor(r.Records[id]) })
+	if r.Records[r.failureID()] != nil {
+		deleted = append(deleted, r.failureID())
+	}
+	for _, id := range deleted {
+		delete(r.Records, id)
+	}
+	return written, deleted
 }
 
 // DisplacedFailures returns the sorted IDs of the recurring operations' records that hold a failure, not counting the

@@ -168,14 +168,23 @@ func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, then)
 }
 
-// OnExpired forgets an expired failure, so that the next join does not write it to the CIB again.
+// OnExpired forgets an expired failure, so that the next join does not write it to the CIB again. The failure of a
+// monitor that is still failing is kept. It may be newer than the plan that clears it, and the executor would not report
+// it again.
 func (l *Node) OnExpired(e *wire.Expired) {
 	m := l.machine
 	if r := l.remotes[e.Node]; r != nil {
 		m = r.machine
 	}
-	if m.name == e.Node {
-		m.history.ForgetRecord(e.Resource, e.Resource+"_last_failure_0")
-		m.forgetDisplacedFailures(e.Resource)
+	r := m.history.Resource(e.Resource)
+	if m.name != e.Node || r == nil {
+		return
+	}
+	written, deleted := r.ClearFailures()
+	if len(written) > 0 && m.mayWriteHistory() {
+		m.ownWrite(statusUpdate(m.history.Update(r.ID, written, history.OriginRefresh)), nil)
+	}
+	for _, id := range deleted {
+		m.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(m.uuid, r.ID, id)}, nil)
 	}
 }

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// withExpiringFailure returns a cluster in which r0 has failed once and was recovered. A scheduler run has just begun,
+// and will find that failure expired. Any recovery of r0 has to wait for the slow stop of r1.
+func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
+	t.Helper()
+	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
+	c.modify("constraints", `<rsc_order id="order" first="r0" then="r1"/>`)
+	c.setMeta("r0", "failure-timeout", "60s")
+	c.runFor(5 * time.Second)
+	c.crashResource("r0")
+	c.runFor(50 * time.Second)
+	c.schedulerDelay, c.slow["r1 stop"] = schedulerDelay, 10*time.Second
+	graphs := c.graphs
+	c.waitFor("the expiry", time.Minute, func() bool { return c.graphs > graphs })
+	return c
+}
+
+// The executor reports the second failure only once.
+func TestExpiryOfAFailureDoesNotEraseTheNextOne(t *testing.T) {
+	for name, delay := range map[string]func(t *testing.T) *cluster{
+		"slow scheduler": func(t *testing.T) *cluster { return withExpiringFailure(t, 1500*time.Millisecond) },
+		"slow CIB of the DC": func(t *testing.T) *cluster {
+			c := withExpiringFailure(t, 100*time.Millisecond)
+			c.writeTakes = map[string]time.Duration{c.dc().name: 1500 * time.Millisecond}
+			c.runFor(120 * time.Millisecond)
+			return c
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := delay(t)
+			c.crashResource("r0")
+			c.waitFor("the recovery of r0", time.Hour, c.runsOnce("r0"))
+			c.runWithoutFencing(30 * time.Second)
+			c.checkHistoriesMatchCIB()
+		})
+	}
+}
+
+// The transition that clears the failure does not wait for that action, and ends during the next scheduler run.
+func TestExpiryOfAFailureDoesNotDelayRelatedResources(t *testing.T) {
+	c := withExpiringFailure(t, 1500*time.Millisecond)
+	c.crashResource("r1")
+	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))
+}
+
+// A changed parameter makes the scheduler clear every failure of r0 until r0 is restarted.
+func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
+	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+	c.setMeta("r0", "is-managed", "false")
+	c.modify("resources", `<primitive id="r0"><operations><op id="r0n" name="monitor" interval="11s"/></operations>
+<instance_attributes id="p"><nvpair id="p1" name="fake" value="new"/></instance_attributes></primitive>`)
+	c.runFor(5 * time.Second)
+	c.crashResource("r0")
+	c.runFor(30 * time.Second)
+	graphs := c.graphs
+	c.runFor(time.Minute)
+	if c.graphs > graphs {
+		t.Errorf("the scheduler ran %d more times", c.graphs-graphs)
+	}
+	c.checkHistoriesMatchCIB()
+	c.deleteElement("p")
+	c.setMeta("r0", "is-managed", "true")
+	c.waitFor("the recovery of r0", time.Minute, c.runsOnce("r0"))
+}
