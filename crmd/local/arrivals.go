@@ -46,12 +46,23 @@ func (l *Node) mayMissArrival() bool {
 
 // isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. No other
 // partition can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not reset
-// when a cluster is stopped one node at a time.
+// when a cluster is stopped one node at a time. An entry in the CIB does not count if the node is neither in the
+// nodelist nor known to have joined.
 func (l *Node) isQuorumDown() bool {
-	return l.isConnected() && !l.Quorum.Quorate && !l.mayHaveOtherPartition()
+	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
+	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)
 }
 
 // mayHaveOtherPartition reports whether some node outside the ring has neither shut down nor been fenced.
-func (l *Node) mayHaveOtherPartition() bool {
-	return slices.ContainsFunc(l.clusterNodes(), func(n *peer.Node) bool { return !n.Ring && !l.Record(n).ExpectedDown() })
+func (l *Node) mayHaveOtherPartition() bool { return len(l.possibleRivals()) > 0 }
+
+// possibleRivals returns the nodes outside the ring that have neither shut down nor been fenced.
+func (l *Node) possibleRivals() []*peer.Node {
+	return slices.DeleteFunc(l.clusterNodes(), func(n *peer.Node) bool { return n.Ring || l.Record(n).ExpectedDown() })
+}
+
+// hasJoined reports whether this controller has seen a node, or the CIB shows that the node joined before this
+// controller started. Only such a node can have begun a migration to this one.
+func (l *Node) hasJoined(n *peer.Node) bool {
+	return n.Seen || document.Get(l.NodeState(n.UUID()), "expected") == "member"
 }

@@ -119,7 +119,7 @@ func (l *Node) continueDeparture() {
 // on a poison pill. That partition would not see this node leave, so the node must keep watching the SBD disks. A
 // controller that never held a lease has never been in a ring with quorum, so no migration was planned with it.
 func (l *Node) mayMissArrivalWithSBD() bool {
-	unseen := !l.hasQuorum() || l.mayHaveSBDRival()
+	unseen := !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)
 }
 
