@@ -38,7 +38,7 @@ type service struct {
 
 	stopping  bool // a stop has begun at least once
 	demoting  bool // a demotion has begun since the last promotion
-	forgotten bool // the start parameters may be unknown after a cleanup or refresh
+	forgotten bool // the start parameters may be unknown after a cleanup, a refresh or the loss of the journal
 	arriving  bool // the node has not yet run a migrate_from with the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped

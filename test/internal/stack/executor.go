@@ -88,7 +88,11 @@ func startExecutor(p *process) *executor {
 			}
 		}
 	}
-	out := e.core.Restore(p.w.now, p.m.wall(), old.Trusted(p.m.bootID()))
+	saved := old.Trusted(p.m.bootID())
+	for name, s := range p.m.services { // map order does not affect the result
+		s.forgotten = s.forgotten || !slices.ContainsFunc(saved.Results, func(r lrmd.Result) bool { return r.Op.Resource == name })
+	}
+	out := e.core.Restore(p.w.now, p.m.wall(), saved)
 	e.rewrite()
 	e.apply(out)
 	return e
