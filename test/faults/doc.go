@@ -16,6 +16,6 @@
 // recent frames and a packet capture in $E2E_LOGS, or in a temporary directory whose name
 // it prints.
 //
-// docs/design/messaging-faults.md lists the faults and the test for each. A prefix such as
-// N12 in a test's name is the fault's ID in that document.
+// docs/design/messaging-faults.md lists the faults and the test for each. The comment of
+// each test gives the fault's ID in that document, such as N12.
 package faults

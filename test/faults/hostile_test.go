@@ -76,7 +76,8 @@ func (c *cluster) checkUndisturbed(do func()) {
 
 // A machine impersonates a node, and the cluster must keep working. In one case the impostor uses
 // the node's ID. In the other it uses the node's address and a copy of the node's disk.
-func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
+// See fault N12 in docs/design/messaging-faults.md.
+func TestClusterSurvivesImpostorNode(t *testing.T) {
 	skipUnlessRequested(t)
 	t.Run("same id, another address", func(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
@@ -119,7 +120,8 @@ func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 }
 
 // A machine on the same network uses a different key or a different cluster name.
-func TestN14ForeignClusterIsIgnored(t *testing.T) {
+// See fault N14 in docs/design/messaging-faults.md.
+func TestForeignClusterIsIgnored(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, what := range []string{"key", "name"} {
 		t.Run(what, func(t *testing.T) {
@@ -145,7 +147,8 @@ func TestN14ForeignClusterIsIgnored(t *testing.T) {
 
 // All captured frames are sent again, including those from before a node restarted. Each
 // frame is also reflected back to its sender.
-func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
+// See fault N15 in docs/design/messaging-faults.md.
+func TestReplayedPacketsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
 	c.node(2).killDaemon(syscall.SIGKILL)
@@ -183,7 +186,8 @@ func swapAddresses(f []byte) []byte {
 
 // Random datagrams of many sizes arrive, both from the addresses of members and from other
 // addresses.
-func TestN16RandomDatagramsAreIgnored(t *testing.T) {
+// See fault N16 in docs/design/messaging-faults.md.
+func TestRandomDatagramsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	x := c.addOutsider("stranger")
 	c.checkUndisturbed(func() {
@@ -218,7 +222,8 @@ func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 }
 
 // The ring's UDP port is flooded with garbage.
-func TestN17RingSurvivesPacketFlood(t *testing.T) {
+// See fault N17 in docs/design/messaging-faults.md.
+func TestRingSurvivesPacketFlood(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, size := range []int{20, 1400} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -248,7 +253,8 @@ func TestN17RingSurvivesPacketFlood(t *testing.T) {
 // The ring must work behind firewalls that admit only packets of established connections. It can,
 // because each node uses one port for both sending and listening. Once a node has sent a packet to
 // a peer, its firewall treats the peer's packets as replies.
-func TestN20RingWorksThroughStatefulFirewall(t *testing.T) {
+// See fault N20 in docs/design/messaging-faults.md.
+func TestRingWorksThroughStatefulFirewall(t *testing.T) {
 	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})
 	for _, n := range c.nodes {

@@ -43,7 +43,8 @@ func (n *node) setCgroupLimit(kind, file, value string) {
 }
 
 // The monotonic and boot clocks of the nodes differ by years.
-func TestT4RingToleratesDifferentMonotonicClocks(t *testing.T) {
+// See fault T4 in docs/design/messaging-faults.md.
+func TestRingToleratesDifferentMonotonicClocks(t *testing.T) {
 	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})
 	for i, n := range c.nodes {
@@ -68,7 +69,8 @@ func TestT4RingToleratesDifferentMonotonicClocks(t *testing.T) {
 
 // A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other nodes
 // must stay quorate.
-func TestT5QuorumSurvivesCPUStarvedDaemon(t *testing.T) {
+// See fault T5 in docs/design/messaging-faults.md.
+func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -85,7 +87,8 @@ func TestT5QuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 }
 
 // A daemon shares its CPU cgroup with 200 busy loops.
-func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
+// See fault T5 in docs/design/messaging-faults.md.
+func TestDaemonToleratesHighCPULoad(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -121,7 +124,8 @@ func checkQuorate(nodes []*node) error {
 }
 
 // A daemon that runs out of memory is killed and rejoins after a restart.
-func TestT6DaemonRejoinsAfterOOMKill(t *testing.T) {
+// See fault T6 in docs/design/messaging-faults.md.
+func TestDaemonRejoinsAfterOOMKill(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -151,7 +155,8 @@ func TestT6DaemonRejoinsAfterOOMKill(t *testing.T) {
 // A daemon runs out of file descriptors. The ring must not change, and existing clients
 // must still be served. New clients must be able to connect once descriptors are available
 // again.
-func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
+// See fault T8 in docs/design/messaging-faults.md.
+func TestDaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
@@ -194,7 +199,8 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 
 // A thousand clients join groups and never read, while another node sends many messages to
 // one of the groups. These clients must not block any other client.
-func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
+// See fault T10 in docs/design/messaging-faults.md.
+func TestSlowClientsDoNotBlockOtherClients(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	c.checkUndisturbed(func() {
@@ -220,7 +226,8 @@ func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
 }
 
 // A tool must not hang if its daemon has been suspended with SIGSTOP.
-func TestP2ToolsDoNotHangOnStoppedDaemon(t *testing.T) {
+// See fault P2 in docs/design/messaging-faults.md.
+func TestToolsDoNotHangOnStoppedDaemon(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)

@@ -27,7 +27,8 @@ func (c *cluster) setLinkFaults(l int, f hub.Faults) {
 
 // The network starts to silently drop packets above a certain size. Messages of all sizes
 // must still be delivered, and no node may leave the ring.
-func TestN11RingSurvivesMTUReduction(t *testing.T) {
+// See fault N11 in docs/design/messaging-faults.md.
+func TestRingSurvivesMTUReduction(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, mtu := range []int{1280, 576} {
 		t.Run(strconv.Itoa(mtu), func(t *testing.T) {
@@ -71,7 +72,8 @@ func (n *node) setInterfaceUp(l int, yes bool) {
 }
 
 // An interface goes down and up again, or its address is removed and added again.
-func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
+// See fault N13 in docs/design/messaging-faults.md.
+func TestNodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, what := range []string{"interface", "address"} {
 		t.Run(what, func(t *testing.T) {
@@ -102,7 +104,8 @@ func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 
 // The cluster has two links. One link at a time is cut, lossy, slow or down. No node may
 // leave the ring until both links fail.
-func TestN18RingSurvivesLossOfOneLink(t *testing.T) {
+// See fault N18 in docs/design/messaging-faults.md.
+func TestRingSurvivesLossOfOneLink(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -139,7 +142,8 @@ func TestN18RingSurvivesLossOfOneLink(t *testing.T) {
 }
 
 // The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave the ring.
-func TestN19RingSurvivesSlowNetwork(t *testing.T) {
+// See fault N19 in docs/design/messaging-faults.md.
+func TestRingSurvivesSlowNetwork(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})
 	began := time.Now()

@@ -16,7 +16,8 @@ import (
 
 // The network splits symmetrically. Each side forms a ring, only a majority is quorate,
 // and all nodes merge again when the network heals.
-func TestN1OnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
+// See fault N1 in docs/design/messaging-faults.md.
+func TestOnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
 	a, b := c.pick(1), c.pick(2, 3)
@@ -30,7 +31,8 @@ func TestN1OnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
+// See fault N1 in docs/design/messaging-faults.md.
+func TestClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, shape := range [][][]int{
 		{{1, 2}, {3}},
@@ -131,15 +133,17 @@ func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// One link works in only one direction. The longer test TestN3RingsStabilizeWithAnyOneWayLinks
+// One link works in only one direction. The longer test TestRingsStabilizeWithAnyOneWayLinks
 // covers more cases: every way to block one or two directions among three nodes, a node that cannot
 // send, and a node that cannot receive.
-func TestN3RingsStabilizeWithOneWayLink(t *testing.T) {
+// See fault N3 in docs/design/messaging-faults.md.
+func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.checkOneWayCuts(map[[2]int]bool{{1, 3}: true}, 2)
 }
 
-func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
+// See fault N3 in docs/design/messaging-faults.md.
+func TestRingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	skipUnlessRequested(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
 	for i, a := range pairs {
@@ -170,7 +174,8 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 
 // Connectivity is not transitive: some nodes cannot reach each other, although they can
 // reach a common peer.
-func TestN4RingsStabilizeWithPartialConnectivity(t *testing.T) {
+// See fault N4 in docs/design/messaging-faults.md.
+func TestRingsStabilizeWithPartialConnectivity(t *testing.T) {
 	skipUnlessRequested(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
 		newCluster(t, options{nodes: 3}).checkOneWayCuts(bothDirections([2]int{1, 3}), 2)
@@ -188,7 +193,8 @@ func TestN4RingsStabilizeWithPartialConnectivity(t *testing.T) {
 
 // A node's link goes down and up periodically. The ring may change at most twice per
 // period, and all nodes must merge once the link is stable.
-func TestN5FlappingLinkCausesFewRingChanges(t *testing.T) {
+// See fault N5 in docs/design/messaging-faults.md.
+func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
 		t.Run(fmt.Sprintf("%v down %v up", f.down, f.up), func(t *testing.T) {
@@ -222,7 +228,8 @@ func TestN5FlappingLinkCausesFewRingChanges(t *testing.T) {
 }
 
 // The nodes are disconnected one by one, and reconnected one by one in a different order.
-func TestN6NodesReconnectInDifferentOrder(t *testing.T) {
+// See fault N6 in docs/design/messaging-faults.md.
+func TestNodesReconnectInDifferentOrder(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 6))
@@ -248,7 +255,8 @@ func TestN6NodesReconnectInDifferentOrder(t *testing.T) {
 
 // The network loses packets. With up to 10% loss, no node may leave the ring. With 50%
 // loss, messages must still be delivered.
-func TestN7RingToleratesPacketLoss(t *testing.T) {
+// See fault N7 in docs/design/messaging-faults.md.
+func TestRingToleratesPacketLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
@@ -270,7 +278,8 @@ func TestN7RingToleratesPacketLoss(t *testing.T) {
 }
 
 // All packets are lost during bursts that are shorter than the token timeout.
-func TestN8RingToleratesShortOutages(t *testing.T) {
+// See fault N8 in docs/design/messaging-faults.md.
+func TestRingToleratesShortOutages(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
 		for _, who := range []string{"all", "one"} {
@@ -296,7 +305,8 @@ func TestN8RingToleratesShortOutages(t *testing.T) {
 }
 
 // The network delays, reorders and duplicates packets.
-func TestN9RingToleratesDelayedAndDuplicatePackets(t *testing.T) {
+// See fault N9 in docs/design/messaging-faults.md.
+func TestRingToleratesDelayedAndDuplicatePackets(t *testing.T) {
 	skipUnlessRequested(t)
 	ms := time.Millisecond
 	for _, f := range []struct {
@@ -346,7 +356,8 @@ func TestN9RingToleratesDelayedAndDuplicatePackets(t *testing.T) {
 }
 
 // Corrupted and truncated packets must be dropped and have no other effect.
-func TestN10DamagedPacketsAreDropped(t *testing.T) {
+// See fault N10 in docs/design/messaging-faults.md.
+func TestDamagedPacketsAreDropped(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.setAllFaults(hub.Faults{Corrupt: 0.05, Truncate: 0.05})
 	c.checkRingStays(3*time.Second, c.nodes...)

@@ -50,7 +50,8 @@ func (c *cluster) checkQuorateSince(since time.Time, nodes ...*node) {
 }
 
 // The daemon is killed and then restarted as its systemd unit would restart it.
-func TestP1KilledDaemonRejoins(t *testing.T) {
+// See fault P1 in docs/design/messaging-faults.md.
+func TestKilledDaemonRejoins(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
 	began := time.Now()
@@ -85,7 +86,8 @@ func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 // The daemon is stopped with SIGSTOP and later continued. A pause shorter than the token
 // timeout has no effect. After a longer pause, the node has been removed from the ring and
 // must rejoin without acting on stale state.
-func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
+// See fault P2 in docs/design/messaging-faults.md.
+func TestSuspendedDaemonResumesSafely(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, i := range []int{1, 2} {
 		for _, share := range []float64{0.5, 0.8, 2, 5} {
@@ -119,7 +121,8 @@ func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
 
 // A daemon crashes repeatedly. The other nodes keep quorum and message order, and readmit
 // the daemon whenever it is running.
-func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
+// See fault P3 in docs/design/messaging-faults.md.
+func TestQuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
 		t.Run(s.String(), func(t *testing.T) {
@@ -146,7 +149,8 @@ func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 }
 
 // A node loses power. The other nodes must form a new ring within the time limit.
-func TestP5NewRingFormsAfterPowerLoss(t *testing.T) {
+// See fault P5 in docs/design/messaging-faults.md.
+func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
 	n := c.node(1)
@@ -166,7 +170,8 @@ func TestP5NewRingFormsAfterPowerLoss(t *testing.T) {
 
 // Nodes lose power at random moments, including during the membership change that follows
 // the loss of another node.
-func TestP5RingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
+// See fault P5 in docs/design/messaging-faults.md.
+func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 5))
@@ -190,7 +195,8 @@ func TestP5RingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 }
 
 // All nodes are powered off and then started one by one, in every possible order.
-func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
+// See fault P6 in docs/design/messaging-faults.md.
+func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, wait := range []bool{false, true} {
 		t.Run(fmt.Sprintf("wait_for_all %t", wait), func(t *testing.T) {
@@ -234,7 +240,8 @@ func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 }
 
 // A node reboots before the other nodes notice that it is gone.
-func TestP7NodeRejoinsAfterFastReboot(t *testing.T) {
+// See fault P7 in docs/design/messaging-faults.md.
+func TestNodeRejoinsAfterFastReboot(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	began := time.Now()
@@ -257,7 +264,8 @@ func TestP7NodeRejoinsAfterFastReboot(t *testing.T) {
 }
 
 // All processes of a node are frozen and later thawed.
-func TestP8FrozenNodeResumesSafely(t *testing.T) {
+// See fault P8 in docs/design/messaging-faults.md.
+func TestFrozenNodeResumesSafely(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {
 		t.Run(fmt.Sprint(share), func(t *testing.T) {
@@ -288,7 +296,8 @@ func TestP8FrozenNodeResumesSafely(t *testing.T) {
 
 // A daemon that is stopped at any point during startup must exit cleanly and must not
 // disturb the other nodes.
-func TestP9DaemonStopsCleanlyDuringStartup(t *testing.T) {
+// See fault P9 in docs/design/messaging-faults.md.
+func TestDaemonStopsCleanlyDuringStartup(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	r := rand.New(rand.NewPCG(seed(t), 9))

@@ -50,7 +50,7 @@ func TestFaultTableInDocsMatchesTests(t *testing.T) {
 		}
 	}
 	for name, text := range here {
-		if !regexp.MustCompile(`^Test[PNT]\d`).MatchString(name) {
+		if name == "TestMain" || name == t.Name() {
 			continue
 		}
 		if !strings.Contains(string(table), "`"+name+"`") {
