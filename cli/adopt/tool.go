@@ -112,8 +112,8 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
 		} else if err != nil {
 			return fmt.Errorf("%w\n"+
-				"The services were not stopped, but may not be monitored. Run 'quorate adopt' to continue to "+
-				"Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
+				"The services were not stopped, but they might be unmonitored now. Run 'quorate adopt' to finish "+
+				"switching to Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
 		}
 	}
 	switch rest := j.remainingNodes(); {

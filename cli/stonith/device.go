@@ -137,7 +137,7 @@ func localAgents(io *cli.IO) *fence.Class {
 // validate asks an agent to validate the given parameters.
 func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
-		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to validate using, --agent")
+		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to validate using -a,--agent [value]")
 	}
 	params, err := o.parameters(io)
 	if err != nil {

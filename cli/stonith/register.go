@@ -56,7 +56,7 @@ func editCIB(ctx context.Context, io *cli.IO, edit func(root *etree.Element) err
 // register adds a device, or replaces one that this tool registered earlier.
 func (o *options) register(io *cli.IO, root *etree.Element) error {
 	if o.agent == "" {
-		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to register using, --agent")
+		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to register using -a,--agent [value]")
 	}
 	params, err := o.parameters(io)
 	if err != nil {

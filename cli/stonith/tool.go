@@ -390,7 +390,7 @@ func (o *options) listInstalled(ctx context.Context, io *cli.IO) error {
 // showMetadata prints the metadata of a fence agent.
 func (o *options) showMetadata(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
-		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to query using, --agent")
+		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to query using -a,--agent [value]")
 	}
 	text, err := classes.Local(io.Paths).Metadata(ctx, lrmd.Agent{Class: "stonith", Type: o.agent})
 	if err != nil {

@@ -83,7 +83,8 @@ func Fetch(ctx context.Context, file string) ([]Peer, error) {
 		switch f := strings.Fields(line); {
 		case len(f) == 0 || strings.HasPrefix(f[0], "#"):
 		case len(f) != 4 || !strings.HasPrefix(f[1], "https://") || len(lines) == maxPeers:
-			return nil, fmt.Errorf("%s:%d: expected NAME https://HOST:PORT PIN TOKEN, as printed by quorate console share (at most %d entries)", file, i+1, maxPeers)
+			return nil, fmt.Errorf("%s:%d: each entry must have the form NAME https://HOST:PORT PIN TOKEN, "+
+				"as printed by quorate console share, and the file may have at most %d entries", file, i+1, maxPeers)
 		default:
 			lines = append(lines, f)
 		}

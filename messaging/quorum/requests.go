@@ -76,8 +76,8 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 		total = total - n.info.Votes + votes
 	}
 	if need := max((c.highestExpected()+2)/2, (total+2)/2); need > total && !c.isTwoNodeActive() {
-		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d",
-			ErrVotes, votes, id, total, need)
+		return fmt.Errorf("%w: setting the votes of node %d to %d would leave too few votes for quorum (%d present, %d needed)",
+			ErrVotes, id, votes, total, need)
 	}
 	return nil
 }
