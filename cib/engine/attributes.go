@@ -123,8 +123,8 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if it is empty. The caller will rely on the attributes being as they are now,
-	// and only a write keeps a later merge from discarding that state.
+	// Send the request even if it changes nothing. The caller will rely on the current values of the attributes.
+	// Unless a write confirms those values, a later merge of partitions could replace them.
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
 	return err

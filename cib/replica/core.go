@@ -434,8 +434,8 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 // newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// Hash more than the tag to get a unique name. The tag depends on the ring number, which can repeat if
-	// the messaging layer loses its stored state.
+	// The tag alone would not give the group a unique name, so hash the document's record and version too. The tag
+	// depends on the ring number, which can repeat if the messaging layer loses its stored state.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++

@@ -103,10 +103,10 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
 		})
 	}
-	// Rule out the documents that missed the latest [term] that a majority established. This is safe
-	// because a document from that term contains every write that earlier majorities acknowledged. It may
-	// lack other writes, so keep a document that was written with quorum but without a majority, or written
-	// later under a different node list.
+	// Prefer the documents from the latest major [term], because they contain every write that a majority of the
+	// replicas acknowledged earlier. Rule out the other documents, with two exceptions that may hold additional
+	// acknowledged writes. One is a document whose last write needed no majority, as with two_node. The other is a
+	// document that was written later under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)

@@ -100,9 +100,9 @@ func (c *Core) noteRemoteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins marks the members as joined once the DC is idle, because this controller may have missed their
-// joins during a partition. Otherwise, if this controller became the DC, it would consider those nodes absent and
-// delete their transient attributes.
+// noteMissedJoins records the joins that this controller missed during a partition. It acts only while the DC is
+// idle, because the members have then completed their joins. Without these records, this controller would consider
+// those members absent after becoming the DC, and would delete their transient attributes.
 func (c *Core) noteMissedJoins() {
 	if !c.dcState.Idle {
 		return

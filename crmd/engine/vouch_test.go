@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The controller's report to the SBD watcher allows a node that has lost its SBD disks to feed its watchdog. The
-// deadline for delivering the report must therefore count from the core's decision, not from the time of sending.
+// The controller regularly tells the SBD watcher whether the node may keep running without its SBD disks. An
+// outdated report could keep a node alive that should reset, so each report has a delivery deadline. The deadline
+// must count from when the controller made the decision, even if the report is sent later.
 func TestSBDReportDeadlineCountsFromDecisionTime(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{0: feedLimit, feedLimit / 4: feedLimit * 3 / 4, 2 * feedLimit: 0} {
 		synctest.Test(t, func(t *testing.T) {

@@ -60,8 +60,9 @@ func (l *Log) AwaitsFirstDevice(op string) bool {
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
 }
 
-// standingFor returns the partition's standing for one operation. The result is Entitled, even without quorum, if the
-// current level has already begun or if a requester is in this partition.
+// standingFor returns whether this partition may continue a fencing operation (see [Standing]). That normally
+// depends on quorum. However, the partition may always continue if it is partway through a fencing level, or if
+// one of its own nodes requested the operation.
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	isHere := func(req Request) bool { return m.hasRunner(req.Origin) }
 	if c.Standing == nil || o.levels[0].at > 0 || slices.ContainsFunc(o.requests(), isHere) {

@@ -267,5 +267,5 @@ func parseError(oob []byte) (size int, ok bool) {
 	return 0, false
 }
 
-// maxSize is the largest MTU accepted from an error.
+// maxSize caps the MTU that the kernel reports when a packet was too large to send (EMSGSIZE).
 const maxSize = 1 << 16

@@ -72,8 +72,8 @@ func (r *rsc) mayBeActiveOn(n *node) bool {
 	return r.isDiscoverable(n) && !r.s.c.IsRecordedStopped(r.Resource, n)
 }
 
-// isUnreachable reports whether a remote node may hide resources, and can be neither probed nor fenced
-// because it is in maintenance.
+// isUnreachable reports whether a disconnected remote node is in maintenance and may be running resources that are
+// missing from its history. Because of the maintenance, the node can be neither probed nor fenced.
 func (s *scheduler) isUnreachable(n *node) bool {
 	return s.c.Options.FencingEnabled && n.Maintenance && s.mayHideResources(n)
 }

@@ -44,9 +44,10 @@ func (c *Cluster) isConfigured(historyID string) bool {
 	return c.FindResource(StripInstance(historyID), MatchBasename) != nil
 }
 
-// withAssumedHistories returns the node_state to unpack for a node. If the node has reported removed
-// resources as active and they have not been probed since, the result is a copy in which those
-// resources appear as started. The report is ignored if the node is known to be down.
+// withAssumedHistories returns the node_state to unpack for a node. A node may list a resource as active although
+// the resource has no history there and is no longer configured. In that case, the result is a copy of the
+// node_state in which the resource appears as started. If the node is known to be down, the node_state is returned
+// unchanged.
 func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Element {
 	if len(n.removedUnprobed) == 0 || !n.Online && !n.Unclean || document.At(state, "lrm", "lrm_resources") == nil {
 		return state
@@ -72,8 +73,8 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 // assumedHistory builds an lrm_resource element that shows a resource as started. It returns nil for
 // the connection to a remote node, because that node's state is tracked separately.
 //
-// The connection to a guest node is shown as failed, so that the guest is fenced. A refresh keeps the
-// history of a working connection, so a connection without a history cannot be assumed to work.
+// For the connection to a guest node, the history also gets a failed monitor, which causes the guest to be fenced.
+// Such a connection may be broken: if it had been working, a refresh would not have erased its history.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

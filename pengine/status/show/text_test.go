@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTextAfterLastItemStaysBuffered(t *testing.T) {
+func TestHeadingStaysBufferedUntilItsListHasItems(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

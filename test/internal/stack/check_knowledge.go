@@ -18,8 +18,9 @@ import (
 type knowledge struct {
 	inquorate   bool
 	inquorateAt time.Duration // when the controller last lacked quorum, if it has quorum now
-	// unsureUntil holds a cutoff time for each machine. If the controller saw the machine go down
-	// before that time, it can no longer be sure that the machine is still down.
+	// For each machine, unsureUntil is the end of the latest period in which the machine may have booted without
+	// the controller noticing. The controller can be sure that the machine is down only if the machine went down
+	// after that period.
 	unsureUntil map[*machine]time.Duration
 }
 

@@ -92,8 +92,8 @@ func (c *controller) begin(a step.Begin) {
 	})
 }
 
-// report passes an event to the controller, unless the controller has begun another
-// transition by then.
+// report queues an event for the controller. The event is dropped if the controller has left this transition
+// before the event arrives.
 func (r *transitionRun) report(ev step.Event) {
 	r.c.post(transitionStream, func() {
 		if r.c.run == r {

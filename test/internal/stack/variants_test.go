@@ -66,7 +66,7 @@ func keepsGuarantees(t *testing.T, control, faulty variant, check func(trace str
 	}
 }
 
-func TestFailedMigrationOfCloneInstanceIsStoppedOnTarget(t *testing.T) {
+func TestCloneInstanceIsStoppedOnTargetAfterMigrationFails(t *testing.T) {
 	const steps = `
 move resource=vm to=node1
 fail-action resource=vm action=migrate_to how=timeout
