@@ -47,7 +47,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		if !e.Abandoned && !e.Withdrawn() {
+		// Only the DC's verdict refutes a device's report; see announceVerdict. No other failure names a device.
+		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
 	case e.Back || r.Outlived(e.BootID):

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The ring needs a moment to notice that a fenced machine is off. A request that fails meanwhile says nothing about
+// the device that has already succeeded.
+func TestFailedRequestDoesNotVoidAnEarlierFencing(t *testing.T) {
+	for _, name := range []string{"confirmation", "power-off"} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 2, 3, fencedConfig()).bootAndSettle()
+			dc := c.dc()
+			n := c.nodes[(dc.i+1)%3]
+			dc.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "reboot"})
+			c.waitFor("the device", time.Minute, func() bool { _, done := dc.replies[7777]; return done })
+			if name == "confirmation" {
+				dc.handleEvent(step.ConfirmFenced{Token: 7778, Node: n.name})
+			} else {
+				c.deadDevice = "fence"
+				dc.handleEvent(step.Fence{Token: 7778, Node: n.name, Action: "off", Timeout: 100 * time.Millisecond})
+			}
+			c.waitFor("the failure", 5*time.Second, func() bool { return dc.replies[7778] != nil })
+			c.deadDevice = ""
+			c.runFor(time.Minute)
+			if c.fenced[n.name] != 1 {
+				c.fatalf("%s was fenced %d times, want once", n.name, c.fenced[n.name])
+			}
+		})
+	}
+}
