@@ -51,8 +51,9 @@ func (c *Coordinator) Adopt(
 			continue
 		}
 		req.IfAbsent, req.IfNoQuorum = tries[0].IfAbsent, tries[0].IfNoQuorum
-		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
+		c.begin(m, req, levels(e.Action, e.Target)).resume(tries)
 	}
+	c.resumeWaiting(m) // An operation may end at once, so all requests that share its result must have joined it by now.
 	for _, e := range c.log.abandonedOps() {
 		c.awaitAbandoned(m, e, levels, timeout)
 	}
@@ -94,7 +95,10 @@ func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels f
 	req.dropped = abandonedWhy
 	o := c.begin(m, req, slices.Concat(all[at:at+1], all[:at], all[at+1:]))
 	first := o.levels[0]
-	c.resume(m, o, []attempt{run})
+	o.resume([]attempt{run})
+	if o.waits {
+		c.advance(m, o)
+	}
 	clear(first.tried) // Allow a retry on the same node, which may refuse the run only because another DC ordered it.
 }
 
@@ -106,8 +110,8 @@ func requestOf(e Event, timeout time.Duration) Request {
 }
 
 // resume rebuilds an operation's progress from the logged device runs and their results. If no
-// device is still running, resume advances the operation.
-func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
+// device is still running, the operation waits for the caller to advance it.
+func (o *op) resume(tries []attempt) {
 	o.began, o.bootIDSetAt = tries[0].began, tries[0].earliest()
 	if tries[0].Action == "on" && o.req.Action != "on" {
 		// This node saw only the final "on" of a reboot, and missed the "off". The target may have booted since.
@@ -121,9 +125,7 @@ func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
 			o.recordAnswer(*t.answer)
 		}
 	}
-	if o.runID == "" {
-		c.advance(m, o)
-	}
+	o.waits = o.runID == ""
 }
 
 // expireInheritedOps fails the operations of a former DC that were not requested again in time.
