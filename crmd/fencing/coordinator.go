@@ -324,7 +324,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
 	if r.Action == "on" {
 		// Record the "on" now, because a fencing may be requested before the group delivers this run to the log.
-		c.log.noteSwitchOn(m.now, switchOn{r.ID, r.Device.ID, r.Target, o.deadline - m.now, o.deadline})
+		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})
 	}
 	m.out.Runs = append(m.out.Runs, r)
 }
@@ -333,7 +333,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
-	c.log.endSwitchOn(a.ID)
+	c.log.endOpenRun(a.ID)
 	for _, o := range c.sortedOps() {
 		if o.runID != "" && o.runID == a.ID {
 			c.answer(m, o, a)

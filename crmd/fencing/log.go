@@ -123,8 +123,8 @@ type Log struct {
 	inTransit []Event
 	// own holds this node's runs, and reported holds the runs that the members have listed in their votes.
 	own, reported []reportedRun
-	// switchOns holds the "on" actions that may still be running.
-	switchOns []switchOn
+	// openRuns holds the device runs whose agents may still be running.
+	openRuns []openRun
 	// results holds the latest results, so that a repeated request is answered and not executed again.
 	results []Event
 	// confirmed holds the lowercase names of the nodes that an administrator has confirmed to be down.
@@ -147,8 +147,8 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	}
 	lasts := a.Delay + a.Timeout + answerGrace
 	overdue := now + lasts
+	l.noteOpenRun(now, openRun{a.ID, a.Device, a.Target, a.Action == "on", lasts, overdue})
 	if a.Action == "on" {
-		l.noteSwitchOn(now, switchOn{a.ID, a.Device, a.Target, lasts, overdue})
 		l.own = withoutSuccesses(l.own, a.Target)
 	}
 	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: overdue})
@@ -159,7 +159,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 
 // Ended records the result of running a fence device.
 func (l *Log) Ended(a Answer) {
-	l.endSwitchOn(a.ID)
+	l.endOpenRun(a.ID)
 	l.reported = endRun(l.reported, a.ID, a.OK)
 	for i := range l.attempts {
 		if l.attempts[i].ID == a.ID && l.attempts[i].answer == nil {

@@ -12,46 +12,56 @@ import (
 // An "on" action that takes effect after an "off" undoes a fencing that the cluster relies on. The two actions
 // therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents
 // that may still be running an "on". Those agents cannot be killed, because they usually run on the lost node.
+// Likewise, an unfencing waits for the agents that may still be running an "off", which would leave a member without
+// its disks.
 
-// recheckInterval is how often an operation that waits for an "on" action or for a quorum view is checked again.
+// recheckInterval is how often an operation that waits for another agent or for a quorum view is checked again.
 const recheckInterval = time.Second
 
-// A switchOn is a run of the action "on" whose agent has not answered. It is kept even after its operation has ended or
+// An openRun is a device run whose agent has not answered. It is kept even after its operation has ended or
 // its node was lost, because the agent may still be running.
-type switchOn struct {
+type openRun struct {
 	id, device, target string
+	on                 bool          // the action is "on"
 	lasts              time.Duration // the run's time limit, counted from when its node reads the command
 	overdue            time.Duration // the agent has been killed by this time
 }
 
-// noteSwitchOn records that an agent may be running the action "on".
-func (l *Log) noteSwitchOn(now time.Duration, s switchOn) {
-	l.switchOns = slices.DeleteFunc(l.switchOns, func(o switchOn) bool { return o.id == s.id || o.overdue <= now })
-	l.switchOns = append(l.switchOns, s)
+// noteOpenRun records that an agent may be running.
+func (l *Log) noteOpenRun(now time.Duration, s openRun) {
+	l.openRuns = slices.DeleteFunc(l.openRuns, func(o openRun) bool { return o.id == s.id || o.overdue <= now })
+	l.openRuns = append(l.openRuns, s)
 }
 
 // Acknowledged restarts the timeout of an "on" action when a controller acknowledges that action. The node that runs
 // the agent may read the DC's command much later than this node did, and only then starts its own timeout. It asks for
 // the acknowledgments at that moment, so they show when the timeout really began.
 func (l *Log) Acknowledged(now time.Duration, id string) {
-	for i := range l.switchOns {
-		if s := &l.switchOns[i]; s.id == id {
+	for i := range l.openRuns {
+		if s := &l.openRuns[i]; s.id == id {
 			s.overdue = now + s.lasts
 		}
 	}
 }
 
-// endSwitchOn records that the agent of a run has ended.
-func (l *Log) endSwitchOn(id string) {
-	l.switchOns = slices.DeleteFunc(l.switchOns, func(s switchOn) bool { return s.id == id })
+// endOpenRun records that the agent of a run has ended.
+func (l *Log) endOpenRun(id string) {
+	l.openRuns = slices.DeleteFunc(l.openRuns, func(s openRun) bool { return s.id == id })
 }
 
-// mayBeUndone reports whether an "on" action that is still running could undo the fencing step st.
-// Normally only an "on" of the same device counts. If st uses an unfencing device, an "on" of any
-// device counts, because several devices may control the same disk.
+// mayBeUndone reports whether an agent that is still running could undo the step st.
+//
+// A fencing can be undone by an "on" of the same device. If st uses an unfencing device, an "on" of any device
+// counts, because several devices may control the same disk. An unfencing can be undone by a fencing with the same device.
 func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
-	return st.action != "on" && slices.ContainsFunc(l.switchOns, func(s switchOn) bool {
-		return now < s.overdue && strings.EqualFold(s.target, target) && (st.device.Unfences || s.device == st.device.ID)
+	return slices.ContainsFunc(l.openRuns, func(s openRun) bool {
+		switch {
+		case now >= s.overdue, !strings.EqualFold(s.target, target):
+			return false
+		case st.action == "on":
+			return !s.on && st.device.Unfences && s.device == st.device.ID
+		}
+		return s.on && (st.device.Unfences || s.device == st.device.ID)
 	})
 }
 
