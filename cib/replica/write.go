@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/messaging"
 )
@@ -93,17 +94,36 @@ func (a *cachedResult) effectOfRetry(m *message) effect {
 	return effectOfRepetition(m.Req)
 }
 
+// statusTags matches the names of elements that occur only in the status section.
+const statusTags = `(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)`
+
 // statusPath matches XPath expressions that clearly cannot select anything outside the status
 // section.
 var statusPath = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^/+(cib/+)?(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)([/\[]|$)`)
+	return regexp.MustCompile(`^/+(cib/+)?` + statusTags + `([/\[]|$)`)
 })
+
+// statusData matches a request's data if it is an element of the status section.
+var statusData = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\s*(<\?xml[^>]*>\s*)?<` + statusTags + `[\s/>]`)
+})
+
+// isStatusSection reports whether a request's section is the status section or a part of it.
+func isStatusSection(section string) bool {
+	path, _ := document.SectionPath(section)
+	return len(path) > 0 && path[0] == "status"
+}
+
+// addressesStatus reports whether a request clearly affects only the status section.
+func addressesStatus(req *sentRequest) bool {
+	return isStatusSection(req.Section) || statusPath().MatchString(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
+}
 
 // effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It
 // assumes that the write repeats a configuration change. The exceptions are dry runs, cib_sync requests
 // and writes that clearly affect only the status section.
 func effectOfRepetition(req *sentRequest) effect {
-	if req.Section == "status" || req.DryRun || req.Op == cib.OpSync || req.XPath != "" && statusPath().MatchString(req.XPath) {
+	if req.DryRun || req.Op == cib.OpSync || addressesStatus(req) {
 		return needsStorage
 	}
 	return repeatsConfig
