@@ -132,7 +132,8 @@ type statement struct {
 	Own       *ownAttrs   `codec:"ow,omitempty"`
 	// Section is the identity of the status section that the member offers.
 	Section string `codec:"sc,omitempty"`
-	// SectionHadTerm is set if a group has established a [term] with that section.
+	// SectionHadTerm is set if a group has established a [term] with that section, and the section has
+	// not missed the record's term.
 	SectionHadTerm bool `codec:"st,omitempty"`
 }
 

@@ -37,7 +37,7 @@ type ownAttrs struct {
 	Saved bool `codec:"s,omitempty"`
 	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a
 	// different section, that section counts as lacking the node's attributes, even if it has other data
-	// for the node. If it chooses an outdated branch of the same section (see [branchOf]), State wins.
+	// for the node. If it chooses an outdated section (see [Core.overridesSection]), State wins.
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -223,14 +223,12 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		if err != nil {
 			continue // the member has no node state
 		}
-		// The values from a snapshot are restored in full only if the section is another branch of the one that
-		// the snapshot was taken from. The node was then in another partition, just like a running member.
 		state, had := nodeState(root, m.Node), st.Own.Had
-		sameSection := st.Own.SavedFrom == c.section
-		if st.Own.Saved && (sameSection || trunkOf(st.Own.SavedFrom) != trunkOf(c.section)) {
-			if sameSection && isOnRecord(state) {
-				continue
-			}
+		if st.Own.Saved && st.Own.SavedFrom == c.section && isOnRecord(state) {
+			continue
+		}
+		changed = dropAttrsOfOtherBoot(state, own) || changed
+		if st.Own.Saved && !c.overridesSection(st.Own.SavedFrom, source) {
 			dropKnownAttrs(own, state)
 			had = nil
 		}
@@ -241,6 +239,44 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had) || changed
 	}
 	return changed
+}
+
+// overridesSection reports whether the values in a snapshot of the given status section take precedence over
+// those in the chosen one, as a running member's do. That is the case if the chosen section is another branch,
+// or if the cluster once used it and then continued without it.
+func (c *Core) overridesSection(saved string, source statement) bool {
+	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
+}
+
+// bootIDAttr is the attribute in which the DC records the boot that a node's attributes belong to.
+const bootIDAttr = "#boot-id"
+
+func bootIDOf(state *etree.Element) *etree.Element {
+	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
+		if document.Get(nv, "name") == bootIDAttr {
+			return nv
+		}
+	}
+	return nil
+}
+
+// dropAttrsOfOtherBoot empties the attribute sets of a node_state element if they belong to another boot
+// than the attributes that the node reported, and reports whether it did. It leaves only the reported boot ID.
+// With the other ID, the DC would take the restored attributes for those of an earlier boot, and erase them.
+func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
+	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
+	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {
+		return false
+	}
+	document.Set(recorded, "value", boot)
+	for set := range document.Children(document.Child(state, "transient_attributes"), "") {
+		for _, nv := range slices.Collect(document.Children(set, "nvpair")) {
+			if nv != recorded {
+				set.RemoveChild(nv)
+			}
+		}
+	}
+	return true
 }
 
 // dropKnownAttrs removes from a saved node_state element the attributes that the present element has,
