@@ -40,6 +40,7 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		}
 		must(cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: []byte(
 			`<node_state id="1" uname="node1"><lrm id="1"><lrm_resources><lrm_resource id="gone"/></lrm_resources></lrm></node_state>`)})
+		synctest.Wait() // A disk write that is still running could recreate the directory.
 		if err := errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
