@@ -44,6 +44,10 @@ type Watchdog struct {
 	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
+	// Record is the path of a file that names the device while it is armed. That device takes precedence
+	// over Device, because it would reset the machine if a restarted executor fed another one. The file
+	// must not survive a reboot. If Record is empty, nothing is recorded.
+	Record string
 
 	mu      sync.Mutex
 	file    *os.File      // guarded by mu
@@ -84,7 +88,7 @@ func (w *Watchdog) Close(left time.Duration) error {
 func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	path := cmp.Or(w.Device, "/dev/watchdog")
+	path := cmp.Or(w.armedDevice(), w.Device, "/dev/watchdog")
 	switch {
 	case w.Root != "" && w.Root != "/":
 		return "", ErrRelocated
@@ -99,6 +103,15 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 		return "", fmt.Errorf("watchdog: %w; load a watchdog driver such as softdog, or set WATCHDOG_DEVICE in /etc/default/quorate", err)
 	}
 	return path, nil
+}
+
+// armedDevice returns the path of the device that this or an earlier executor has armed, or "" if there is none.
+func (w *Watchdog) armedDevice() string {
+	path, _ := os.ReadFile(w.Record) // if this fails, so does the next call
+	if _, err := os.Stat(string(path)); err != nil {
+		return ""
+	}
+	return string(path)
 }
 
 // End resets, powers off or crashes the machine as the poison pill demands, without
@@ -161,6 +174,9 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		// that cannot enable a device with this ioctl cannot have disabled it either.
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
+		if w.armedDevice() != path {
+			_ = os.WriteFile(w.Record, []byte(path), 0o600) // Without a record, the next executor uses its settings.
+		}
 	}
 	if !w.kept {
 		w.kept = fdstore.Keep(storedName, w.file.Fd()) == nil // If this fails, the next feed tries again.
@@ -173,6 +189,8 @@ func (w *Watchdog) disarmLocked() error {
 	_, err := w.file.WriteString("V") // the magic close character, which lets the driver disarm
 	if _, refusal := w.ioctl(unix.WDIOC_SETOPTIONS, disableCard); errors.Is(refusal, unix.EBUSY) {
 		err = errNoWayOut
+	} else {
+		_ = os.Remove(w.Record) // There is no record if the device was not armed.
 	}
 	return errors.Join(err, w.closeLocked())
 }

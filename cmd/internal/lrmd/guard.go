@@ -16,7 +16,10 @@ import (
 // startGuard starts the component that feeds the node's watchdog. If the node has SBD disks,
 // startGuard returns only once the disks are being monitored.
 func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
-	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
+	dog := &reset.Watchdog{
+		Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock,
+		Record: env.Paths.Abs("/run/quorate-watchdog-device"),
+	}
 	dog.Inherit()
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End, Close: dog.Close}
 	// Report the progress of the start through env.Stopping. That method is named for shutdown, but

@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// WATCHDOG_DEVICE is changed while the watchdog is armed, and the executor then restarts. The old device still counts
+// down, so the new executor must feed it. The change takes effect after that device has been disarmed.
+func TestRestartedExecutorFeedsTheDeviceThatIsArmed(t *testing.T) {
+	dir, m, fed := t.TempDir(), machine{t: t}, ""
+	start := func(name string) *Watchdog {
+		w := &Watchdog{Device: filepath.Join(dir, name), Record: filepath.Join(dir, "record")}
+		m.must(os.WriteFile(w.Device, nil, 0o600))
+		w.fakeIoctl = func(f *os.File, request uint, _ int) (int, error) {
+			if request == unix.WDIOC_KEEPALIVE {
+				fed = filepath.Base(f.Name())
+			}
+			return 1, nil
+		}
+		return w
+	}
+	wantFed := func(w *Watchdog, want string) {
+		t.Helper()
+		fed = ""
+		if _, err := w.Feed(5 * time.Second); err != nil || fed != want {
+			t.Fatalf("the device %q was fed, want %q; error: %v", fed, want, err)
+		}
+	}
+	w := start("old")
+	wantFed(w, "old")
+	m.must(w.Close(time.Second))
+
+	w = start("new")
+	wantFed(w, "old")
+	_, err := w.Feed(0)
+	m.must(err)
+	wantFed(w, "new")
+	_, err = w.Feed(0)
+	m.must(err)
+
+	w = start("third")
+	wantFed(w, "third")
+	m.must(w.Close(time.Second))
+}
