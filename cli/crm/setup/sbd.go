@@ -17,12 +17,18 @@ import (
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks.
-	// Either may be empty.
+	// Either may be empty. If a watchdog is armed, the script rejects the changes after which a restarted
+	// lrmd would not feed it in time. The files in /run are those of package lrmd/reset.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
 [ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or the softdog module, or specify another device with -w"
 [ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is already set to $has: change it in $f while the cluster is stopped"
+if [ -e "$QUORATE_ROOT/run/quorate-watchdog-deadline" ]; then
+	old=$(setting WATCHDOG_DEVICE)
+	[ "$dog" = "${old:-/dev/watchdog}" ] || fail "the watchdog ${old:-/dev/watchdog} is armed: change WATCHDOG_DEVICE in $f, and run systemctl restart pacemaker on one node at a time"
+	[ -z "$2" ] || [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] || fail "the watchdog is armed and could reset this node while lrmd starts to watch the disks: set stonith-watchdog-timeout=0 until the setup is done"
+fi
 if systemctl --quiet is-active sbd.service; then fail "sbd.service is running and holds the watchdog open: stop and disable it first"; fi`
 	// setVariables writes the NAME=VALUE lines in $2 to the settings file. It first backs up the file
 	// under a name that ends in $1.
