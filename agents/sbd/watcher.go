@@ -38,7 +38,7 @@ var (
 // disks.
 type Watcher struct {
 	settings Settings
-	timeouts Timeouts // the timeouts stored on the first usable disk
+	timeouts Timeouts // the timeouts stored on the disks; see adoptTimeouts
 	disks    []diskState
 	began    time.Duration
 	started  bool
@@ -48,6 +48,7 @@ type Watcher struct {
 
 type diskState struct {
 	fault          error         // error from the last read of the disk
+	timeouts       Timeouts      // the timeouts in the last valid header
 	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
 	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
 	// seenEmpty is set once the mailbox has been seen empty since startup. Any poison pill that is
@@ -137,7 +138,8 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	if err := cmp.Or(r.Err, r.Header.Check()); err != nil {
 		return nil, err
 	}
-	w.timeouts = cmp.Or(w.timeouts, r.Header.Timeouts)
+	d.timeouts = r.Header.Timeouts
+	w.adoptTimeouts(d.timeouts)
 	at := r.Find(w.settings.Node)
 	switch {
 	case at >= 0 && r.Slots[at].Message.Pill():
@@ -160,6 +162,25 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
 	// node.
 	return r.messageWrite(at, Clear, "", 0), nil
+}
+
+// adoptTimeouts switches to the timeouts t if the Watcher has none yet, or if a majority of the disks have them. The
+// timeouts never change after the first feed, because other nodes may then rely on them.
+func (w *Watcher) adoptTimeouts(t Timeouts) {
+	w.timeouts = cmp.Or(w.timeouts, t)
+	agreeing := 0
+	for _, d := range w.disks {
+		if d.timeouts == t {
+			agreeing++
+		}
+	}
+	if w.started || t == w.timeouts || agreeing < Majority(len(w.disks)) {
+		return
+	}
+	w.timeouts = t
+	for i := range w.disks {
+		w.disks[i].feedUntil = 0 // Earlier reads were judged by other timeouts.
+	}
 }
 
 // releaseUnsafeSlot returns a write that frees this node's slot if the disk's msgwait is shorter
