@@ -219,9 +219,9 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. If it does not, the device
-// may act on the same machine for every target. That is assumed of all cluster-glue plugins, because many of them ignore
-// the name that they are given.
+// SelectsTarget reports whether the call tells the agent which outlet or machine to act on. If it does not, the
+// device may act on the same machine for every target. The result is false for all cluster-glue plugins, because many
+// of them ignore the target name that they are given.
 func (c Call) SelectsTarget(o Options, i Info) bool {
 	args := o.targetArguments(i)
 	if o.HostArgument == "" && len(args) > 0 {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// One disk of three was replaced and formatted with other timeouts. The other two are enough to run and to be fenced,
-// even if the replaced disk is the first to answer after a boot.
+// One disk of three was replaced and formatted with other timeouts. The node must use the timeouts of the other two
+// disks, even if the replaced disk is the first to answer after a boot.
 func TestNodeStartsWithTheTimeoutsOfMostDisks(t *testing.T) {
 	for _, odd := range []Timeouts{{2 * second, 0, second, 4 * second}, {8 * second, 0, second, 16 * second}} {
 		w := newSimCluster(1, 3)

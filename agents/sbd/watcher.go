@@ -179,7 +179,7 @@ func (w *Watcher) adoptTimeouts(t Timeouts) {
 	}
 	w.timeouts = t
 	for i := range w.disks {
-		w.disks[i].feedUntil = 0 // Earlier reads were judged by other timeouts.
+		w.disks[i].feedUntil = 0 // This deadline was computed from the previous timeouts.
 	}
 }
 

@@ -62,9 +62,9 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// Spelling returns a node's name as the CIB spells it, or the given name if the CIB lacks it. The name
-// in a client's update of a transient attribute must be converted with Spelling. It is written to the
-// node_state element, and the scheduler looks up that element by its exact name.
+// Spelling returns a node's name as the CIB spells it, or the given name if the node is not in the CIB. Call it on
+// the node name in a client's update of a transient attribute. The update writes that name to the node_state element,
+// which the scheduler looks up by its exact name.
 func Spelling(root *etree.Element, id, name string) string {
 	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
 	for _, known := range []string{document.Get(state, "uname"), NodeName(root, id)} {
@@ -206,14 +206,14 @@ func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string 
 	return UnusedID(root, usual)
 }
 
-// UnusedID returns an ID that neither the given element nor its descendants have. It is the usual ID if
-// possible. A new nvpair needs such an ID, because a modify request would otherwise overwrite the nvpair
-// that has the ID. That nvpair may have been renamed, or [SanitizeID] may map both names to one ID.
+// UnusedID returns an ID for a new nvpair that is not in use within the given element. It prefers the default ID. If
+// a new nvpair reused an ID, the modify request would overwrite the existing nvpair. The default ID can be in use
+// because an nvpair was renamed, or because [SanitizeID] maps two names to the same ID.
 func UnusedID(within *etree.Element, usual string) string {
 	return firstFreeID(usual, func(id string) bool { return document.ByID(within, "", id) != nil })
 }
 
-// firstFreeID returns the usual ID, with a number appended if that ID is taken.
+// firstFreeID returns the default ID, with a number appended if that ID is taken.
 func firstFreeID(usual string, taken func(id string) bool) string {
 	id := usual
 	for n := 2; taken(id); n++ {

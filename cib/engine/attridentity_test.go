@@ -42,7 +42,7 @@ func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
 	}
 }
 
-// The default ID of an nvpair is the same for names that differ only in characters that IDs cannot have.
+// Two attribute names get the same default nvpair ID if they differ only in characters that are invalid in an ID.
 func TestAttributesWithSameDefaultIDDoNotOverwriteEachOther(t *testing.T) {
 	for _, scope := range []attrs.Scope{attrs.ScopeStatus, attrs.ScopeNodes} {
 		for _, names := range [][]string{{"master-主库", "master-从库", "master-备库"}, {"disk/a", "disk:a", "disk.a"}} {

@@ -18,8 +18,8 @@ func (w *simCluster) drainRunning() {
 	}
 }
 
-// mergeWhileHung merges all partitions while one replica hangs. The witness tells the group to
-// continue without that replica.
+// mergeWhileHung merges all partitions while one replica hangs. Another replica, the witness, tells the group to
+// continue without the hung one.
 func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.t.Helper()
 	hung.paused = true
@@ -36,9 +36,9 @@ func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.drain()
 }
 
-// Nodes 1 and 2 merge with a majority, whose status section is chosen. The cibd of node 2 hangs, so the
-// group synchronizes without it. Node 2 must keep its attributes. Otherwise its resources would be
-// demoted for lack of a promotion score, or stopped for lack of pingd.
+// Nodes 1 and 2 merge with a majority partition, and the merge chooses the majority's status section. The cibd of
+// node 2 hangs, so the group synchronizes without it. Node 2 must keep its attributes. Otherwise its resources would
+// be demoted for lack of a promotion score, or stopped for lack of pingd.
 func TestAttributesOfHungMemberSurviveMerge(t *testing.T) {
 	withControl(t, "the majority reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)

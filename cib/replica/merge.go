@@ -109,7 +109,8 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// Other replicas have continued without this section, so it must not pass for one of their term.
+		// Other replicas have continued without this section, so mark it as a separate branch that was not in use
+		// during their term.
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }

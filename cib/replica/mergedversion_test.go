@@ -84,9 +84,9 @@ func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 	}
 }
 
-// The controller of an isolated node changes the configuration, and so reaches the same epoch as the
-// majority does with an acknowledged write. A patchset that was computed from the isolated node's
-// configuration must be refused after the merge, because it would undo that write.
+// An isolated node and the majority each change the configuration, and so reach the same epoch. After the merge, a
+// patchset that was computed from the isolated node's configuration must be refused, because it would undo the
+// majority's acknowledged write.
 func TestPatchsetFromIsolatedNodeDoesNotUndoWriteOfSameEpoch(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -130,10 +130,11 @@ type statement struct {
 	Resumed   bool        `codec:"rs,omitempty"`
 	ResumedAt cib.Version `codec:"rv"`
 	Own       *ownAttrs   `codec:"ow,omitempty"`
-	// Section is the identity of the status section that the member offers.
+	// Section is the unique ID of the member's status section. A section gets its ID when cibd creates it, and
+	// members that adopt the section adopt the ID too.
 	Section string `codec:"sc,omitempty"`
-	// SectionHadTerm is set if a group has established a [term] with that section, and the section has
-	// not missed the record's term.
+	// SectionHadTerm is set if a group has established a [term] while it was using the member's status section. A
+	// merge clears the flag if the section is older than the term in the merged record.
 	SectionHadTerm bool `codec:"st,omitempty"`
 }
 

@@ -35,9 +35,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a
-	// different section, that section counts as lacking the node's attributes, even if it has other data
-	// for the node. If it chooses an outdated section (see [Core.overridesSection]), State wins.
+	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a different
+	// section, that section counts as lacking the node's attributes, even if it has other data for the node. If the
+	// chosen section is outdated (see [Core.overridesSection]), the values in the State field replace the section's
+	// values.
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -192,9 +193,9 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf returns a new identity for a status section that a merge has chosen although it missed a
-// [term]. Both sides of a split keep the section's identity. Without a new one, a restarted replica from
-// the other side would assume that the section has everything that its snapshot has.
+// branchOf returns a new identity for a status section that a merge has chosen although the section missed a [term].
+// The new identity is needed because both sides of a split keep the old one. A replica from the other side that
+// restarts would otherwise assume that the chosen section contains everything in the replica's snapshot.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -241,9 +242,10 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// overridesSection reports whether the values in a snapshot of the given status section take precedence over
-// those in the chosen one, as a running member's do. That is the case if the chosen section is another branch,
-// or if the cluster once used it and then continued without it.
+// overridesSection reports whether a member's saved attributes take precedence over those in the status section that
+// the merge chose. The argument saved identifies the section that they were saved from. They take precedence if the
+// two sections are different branches of one section (see [branchOf]), or if the cluster once used the chosen section
+// and then continued without it.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -260,9 +262,9 @@ func bootIDOf(state *etree.Element) *etree.Element {
 	return nil
 }
 
-// dropAttrsOfOtherBoot empties the attribute sets of a node_state element if they belong to another boot
-// than the attributes that the node reported, and reports whether it did. It leaves only the reported boot ID.
-// With the other ID, the DC would take the restored attributes for those of an earlier boot, and erase them.
+// dropAttrsOfOtherBoot deletes the attributes in a node_state element if their boot ID differs from the one that the
+// node reported. It reports whether it deleted them. It also stores the reported boot ID. Otherwise the DC would
+// assume that the attributes restored afterward belong to an earlier boot, and would erase them.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {

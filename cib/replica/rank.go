@@ -160,7 +160,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
-			// A rebooted node has the term on its disk, but its status section is new and knows nothing of that term.
+			// Prefer a section that was in use during a term. A rebooted node reports the term from its disk, but its
+			// status section was created afterward.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
@@ -173,9 +174,9 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// hasQuorum reports whether the status section of member m comes from a group with quorum. A paused node
-// never sees that it has lost quorum. Its claim is therefore ignored if another running member knows of
-// a later major [term], and offers a section that is not new.
+// hasQuorum reports whether the status section of member m comes from a group with quorum. A paused node never sees
+// that it has lost quorum. Its claim of quorum is therefore ignored if another running member has a later major
+// [term], and that member's section has been in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {

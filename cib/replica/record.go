@@ -159,8 +159,9 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// supersedes reports whether the latest [term] of another record of the same document has certainly ended.
-// A major term ends with the next one of the same nodes, but a minor term may continue beside it.
+// supersedes reports whether r proves that the latest [term] in the other record has ended. Both records must belong
+// to the same document. A major term ends when the same nodes begin a later major term. A minor term may still
+// continue in another partition.
 func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }

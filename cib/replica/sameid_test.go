@@ -7,7 +7,7 @@ import "testing"
 
 // The attributes "disk/a" and "disk:a" have the same default ID. Both must keep their values, however
 // they get into the status section.
-func TestAttributesWithSameDefaultIDStayApart(t *testing.T) {
+func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 	for name, create := range map[string]func(w *simCluster, n *node){
 		"in one batch": func(w *simCluster, n *node) {
 			for _, name := range []string{"other", "disk/a", "disk:a"} {

@@ -115,9 +115,10 @@ func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart()
 }
 
-// Node 1 is cut off, and the majority is granted a ticket. Node 4 then reboots and meets node 1, whose
-// section thereby gets the majority's term. That section must still lose to the one that was used in the term.
-func TestOutdatedStatusSectionDoesNotReplaceThatOfLaterTerm(t *testing.T) {
+// Node 1 is cut off, and the majority is granted a ticket. Node 4 then reboots and merges with node 1, which thereby
+// learns the majority's term. In a later merge, the outdated status section of node 1 must still lose to the
+// majority's section.
+func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	w := newRunningCluster(t, 5, nil)
 	w.quiet = true
 	cutOff, holder, rebooted := w.nodes[0], w.nodes[1], w.nodes[3]
@@ -140,8 +141,9 @@ func TestOutdatedStatusSectionDoesNotReplaceThatOfLaterTerm(t *testing.T) {
 	wantDropped(t, holder, false, otherStatus)
 }
 
-// A ticket write that changes nothing is no configuration write, whichever section it names. With a stamp,
-// the outdated configuration of a node in a minor term would outrank the other node's acknowledged writes.
+// A ticket write that changes nothing must not be stamped as a configuration write, whichever section the request
+// names. Such a stamp would make the outdated configuration of a node in a minor term outrank the other node's
+// acknowledged writes.
 func TestRepeatedTicketWriteDoesNotOutrankConfiguration(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {

@@ -17,8 +17,9 @@ import (
 // started resources since. The scheduler would start them again without fencing that node. Without the entry,
 // the node's state is unknown, as it is after a loss of the whole section.
 //
-// The entries of nodes that are shown as up remain, because such a node must either report its resources or be
-// fenced. So do those of the section's own group, whose nodes have not been anywhere else.
+// Two kinds of entries remain. One is the entry of a node that is shown as up, because such a node must either report
+// its resources or be fenced. The other is the entry of a node from the group that supplied the section, because that
+// node cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

@@ -13,7 +13,7 @@ import (
 
 // Node 2 reboots and joins node 1, which has the only status section. If the cluster has continued
 // without node 1, the nodes that the section shows as down may be running resources.
-func TestOutdatedStatusSectionShowsNoOtherNodeAsDown(t *testing.T) {
+func TestMergeDropsDownNodesFromOutdatedStatusSection(t *testing.T) {
 	const states = `<status>
 		<node_state id="1" expected="down"/>
 		<node_state id="2" expected="member"/>

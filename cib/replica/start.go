@@ -84,7 +84,8 @@ type savedStatus struct {
 	Version cib.Version        `codec:"v"`
 	Status  statusPart         `codec:"s"`
 	Section string             `codec:"i,omitempty"` // the identity of the status section
-	// The Had field lists the sorted names of this node's attributes that separated members may still have.
+	// The Had field lists the attributes of this node that replicas in other partitions may still hold. The names are
+	// sorted.
 	Had []string `codec:"h,omitempty"`
 }
 

@@ -14,7 +14,7 @@ import (
 // All nodes but the first lose power at once. Some of them boot, and form a ring without quorum before
 // they meet the survivor. Their status section is new, and must not replace the one that the cluster
 // had. Otherwise the ticket is dropped, and the cluster forgets what the absent nodes were running.
-func TestStatusSectionOfRebootedNodesDoesNotReplaceThatOfSurvivor(t *testing.T) {
+func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 	for name, tc := range map[string]struct{ nodes, rebooted, updates int }{
 		"control":                             {nodes: 3, rebooted: 1},
 		"the new section has more updates":    {nodes: 3, rebooted: 1, updates: 5},

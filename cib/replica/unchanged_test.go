@@ -12,7 +12,7 @@ import (
 // Node 3 stores a new resource and loses power before the others have received it. A fourth node is
 // added. The administrator, who was told that the outcome is unknown, then deletes the resource. The
 // deletion changes nothing, but it is acknowledged, so the resource must not return with node 3.
-func TestUnchangedWriteSurvivesChangeOfNodeList(t *testing.T) {
+func TestAcknowledgedNoOpWriteSurvivesNodeListChange(t *testing.T) {
 	withControl(t, "a node is added", func(t *testing.T, grows bool) {
 		w := newSimCluster(t, 1, 4)
 		w.quiet = true

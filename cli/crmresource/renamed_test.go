@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// An nvpair has the ID that a new parameter would get by default, as it does after being renamed.
+// An existing nvpair already has the ID that a new parameter would get by default. This happens when an nvpair is
+// renamed.
 func TestNewParameterDoesNotOverwriteNvpairWithItsDefaultID(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")

@@ -9,7 +9,7 @@ import (
 )
 
 // A node without its messaging daemon cannot see that the target has returned, or that the ring has lost quorum.
-func TestNodeWithoutMessagingDropsADelayedFencing(t *testing.T) {
+func TestNodeCancelsDelayedFencingWhenItsMessagingDaemonDies(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	dc := c.dc()

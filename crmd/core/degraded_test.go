@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// Many agents return the result of their monitor from other actions. For a degraded service, that is 190.
+// Many agents end other actions by running their monitor and returning its exit code. For a degraded service, that
+// code is 190.
 
-func TestDemotionThatReportsADegradedServiceAllowsAPromotion(t *testing.T) {
+func TestDegradedExitCodeFromDemoteCountsAsSuccess(t *testing.T) {
 	c, promoted := withPromotedInstance(t)
 	c.failures["db demote "+promoted.name], c.slow["db demote"] = 190, time.Second
 	c.banPromoted()
@@ -22,7 +23,7 @@ func TestDemotionThatReportsADegradedServiceAllowsAPromotion(t *testing.T) {
 }
 
 // The checker fails the test if r0 starts on node2 while it still runs on node1.
-func TestStopThatReportsADegradedServiceHasFailed(t *testing.T) {
+func TestDegradedExitCodeFromStopCountsAsFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.failures["r0 stop node1"] = 190
 	c.noteFencingCause("node1")

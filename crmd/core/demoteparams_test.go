@@ -16,8 +16,8 @@ func dbState(value string) string {
 }
 
 // The parameter "state" identifies the service. A demotion with another value finds nothing, and leaves the instance
-// promoted. The resource r0 must run for as long as an instance is promoted.
-func TestParameterChangeDoesNotMakeADemotionMissItsInstance(t *testing.T) {
+// promoted. The resource r0 must keep running while any instance is promoted.
+func TestDemotionFindsItsInstanceAfterParameterChange(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("old"), 1)
 	config = strings.Replace(config, "<constraints/>",
 		`<constraints><rsc_order id="order" first="r0" then="dbs" then-action="promote"/></constraints>`, 1)
@@ -39,7 +39,7 @@ func TestParameterChangeDoesNotMakeADemotionMissItsInstance(t *testing.T) {
 	}
 }
 
-func TestOperationsOfARunningInstanceGetItsParameters(t *testing.T) {
+func TestDemoteAndNotifyUseParametersOfRunningInstance(t *testing.T) {
 	for _, action := range []string{"notify", "demote"} {
 		t.Run(action, func(t *testing.T) {
 			own := `<op id="own" name="` + action + `" interval="0"><instance_attributes id="own-params">
@@ -60,7 +60,7 @@ func TestOperationsOfARunningInstanceGetItsParameters(t *testing.T) {
 }
 
 // cibsecret deletes a secret when it moves the value back into the CIB.
-func TestDemotionDoesNotNeedAFormerSecret(t *testing.T) {
+func TestDemotionWorksAfterSecretIsDeleted(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("lrm://"), 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)

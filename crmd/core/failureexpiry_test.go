@@ -24,8 +24,9 @@ func withExpiringFailure(t *testing.T, schedulerDelay time.Duration) *cluster {
 	return c
 }
 
-// The executor reports the second failure only once.
-func TestExpiryOfAFailureDoesNotEraseTheNextOne(t *testing.T) {
+// A resource fails again just as its first failure expires. The executor reports the second failure only once, so
+// clearing the first one must not erase it.
+func TestExpiryOfFailureDoesNotEraseTheNextOne(t *testing.T) {
 	for name, delay := range map[string]func(t *testing.T) *cluster{
 		"slow scheduler": func(t *testing.T) *cluster { return withExpiringFailure(t, 1500*time.Millisecond) },
 		"slow CIB of the DC": func(t *testing.T) *cluster {
@@ -45,8 +46,9 @@ func TestExpiryOfAFailureDoesNotEraseTheNextOne(t *testing.T) {
 	}
 }
 
-// The transition that clears the failure does not wait for that action, and ends during the next scheduler run.
-func TestExpiryOfAFailureDoesNotDelayRelatedResources(t *testing.T) {
+// A transition clears an expired failure without waiting for the clearing to finish. The transition ends while the
+// next scheduler run is in progress.
+func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")
 	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))

@@ -12,7 +12,7 @@ import (
 
 // The controllers learn that a fenced member has left only after the new ring has waited for the quorum device.
 // That wait does not show that the node survived its fencing.
-func TestWaitForQuorumDoesNotRepeatAFencing(t *testing.T) {
+func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
 		t.Run(hold.String(), func(t *testing.T) {
@@ -26,7 +26,7 @@ func TestWaitForQuorumDoesNotRepeatAFencing(t *testing.T) {
 	}
 }
 
-// A node that stays in the ring for longer than the ring's timeouts explain may have survived its fencing.
+// The ring should drop a fenced node within its timeouts. A node that stays longer may have survived its fencing.
 func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {

@@ -46,7 +46,8 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	v := c.view
 	e = v.VetFencing(e) // The result may be stale if this node was away while it was in transit.
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
-	// While this node was isolated, it may have given up on its own fencing. It must react if the device succeeds after all.
+	// If this node is the target, it may have recorded the operation as failed while it was isolated. It must still
+	// react if the device then reports success.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
 	news := v.Fences.Record(v.Now.Mono, e) || overruled
 	if e.State == fencing.StatePending {

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A node that avoids the DC role votes without an uptime. If that is the first vote that the DC sees, the DC must not
-// conclude that a slow fence agent is about to report the end of the node's current boot.
-func TestLateResultSparesANodeWhoseFirstVoteHasNoUptime(t *testing.T) {
+// A fenced node reboots and rejoins before the slow fence agent reports success. The node does not want to be the DC,
+// so its election vote carries no uptime. Even so, the DC must not apply the agent's late result to the node's new
+// boot.
+func TestLateFencingResultIsNotAppliedToNewBootWithUnknownUptime(t *testing.T) {
 	withControl(t, "the node cannot store the CIB", func(t *testing.T, unfit bool) {
 		c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1))
 		c.fenceAnswerDelay = 40 * time.Second

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The stop is queued behind a start whose timeout the new DC cannot find in the configuration.
-func TestNewDCWaitsForTheTimeoutThatAnOperationBeganWith(t *testing.T) {
+// A stop is queued behind a running start when the DC changes. The configuration no longer shows the timeout with
+// which that start began.
+func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	for name, edit := range map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {
 			c.deleteElement("prefer-slow")
@@ -57,8 +58,9 @@ func TestNewDCWaitsForStopsThatAreQueuedBehindNotifications(t *testing.T) {
 	}
 }
 
-// The restarted controller does not know the original transition key of the repeated probe.
-func TestRepeatedProbeThatFindsItsResourceIsNoFailure(t *testing.T) {
+// A probe is repeated after an executor restart, and then the controller restarts too. The new controller does not
+// know the probe's original transition key.
+func TestResourceKeepsRunningWhenRepeatedProbeFindsItActive(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	n := c.nodes[2]

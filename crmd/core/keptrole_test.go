@@ -24,7 +24,7 @@ func (c *cluster) reloadPromotable() {
 }
 
 // The checker fails the test if another instance is promoted before this one is demoted.
-func TestReloadKeepsTheRoleOfADegradedInstance(t *testing.T) {
+func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
 	c, promoted := withPromotedInstance(t)
 	c.failures["db monitor "+promoted.name] = 191
 	c.startRefresh(cloned)
@@ -40,7 +40,8 @@ func TestReloadKeepsTheRoleOfADegradedInstance(t *testing.T) {
 	}
 }
 
-// r0 needs the promoted role. It stops first only if the scheduler knows that the failed instance is promoted.
+// The resource r0 depends on the promoted instance. It is stopped before that instance only if the scheduler knows
+// that the failed instance is promoted.
 func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
 	reload := func(c *cluster, n *simNode) {
 		c.slow["db reload-agent"] = 5 * time.Second
@@ -94,7 +95,7 @@ func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
 	}
 }
 
-func TestOnFailStopOutlastsARestart(t *testing.T) {
+func TestResourceStoppedByOnFailStaysStoppedAfterDaemonRestart(t *testing.T) {
 	for name, restart := range map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
 		"executor":   func(c *cluster) { c.nodes[0].lrm.restart() },

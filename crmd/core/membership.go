@@ -211,8 +211,8 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	c.warnIfNoFencing()
 }
 
-// learnAbsentNodes takes absent nodes and their names from the CIB if the ring does not know them. Every cluster node
-// then has a lifecycle, and fencing finds it by its name.
+// learnAbsentNodes adds the nodes that only the CIB lists to the peer cache, and fills in missing node names from the
+// CIB. The controller can then track the state of every cluster node, and can find a fencing target by name.
 func (c *Core) learnAbsentNodes() {
 	v := c.view
 	listed := document.Section(v.Root, "nodes")

@@ -49,7 +49,7 @@ func TestUnseenNodeThatJoinsDuringTheDelayIsNotFenced(t *testing.T) {
 	})
 }
 
-func TestRestartedLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
+func TestFencedNodeDoesNotUnfenceItselfAfterRestartDuringSplit(t *testing.T) {
 	config := withOption(strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1), "no-quorum-policy", "ignore")
 	withAndWithoutNodelist(t, 2, config, func(c *cluster) {
 		loser := c.bootAndSettle().nodes[1]

@@ -12,7 +12,7 @@ import (
 )
 
 // A node of release 70c3bf3 acknowledges a canceled operation as if it had succeeded.
-func TestStopCanceledByOlderNodeIsNotASuccess(t *testing.T) {
+func TestStopCanceledByOlderNodeDoesNotCountAsSuccess(t *testing.T) {
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)
 	c := newCluster(t, 2, 3, preferNode(config, "node1", "r0", "r1")).bootAndSettle()

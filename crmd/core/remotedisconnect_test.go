@@ -49,7 +49,7 @@ func (c *cluster) checkNothingFailedOn(r *simNode) {
 }
 
 // The simulation's checker fails this test if db is promoted on two nodes.
-func TestRemoteConnectionStopsAfterARunningDemotion(t *testing.T) {
+func TestRemoteConnectionStopsOnlyAfterDemotionFinishes(t *testing.T) {
 	for name, change := range map[string]func(c *cluster){
 		"restart": func(c *cluster) {
 			c.modify("resources", `<primitive id="far"><instance_attributes id="far-p"><nvpair id="far-s" value="new"/></instance_attributes></primitive>`)
@@ -75,7 +75,7 @@ func TestRemoteConnectionStopsAfterARunningDemotion(t *testing.T) {
 }
 
 // The simulation's checker fails this test if db is promoted elsewhere before it has stopped on the remote node.
-func TestFailedDemotionOnADisconnectedNodeBlocksPromotions(t *testing.T) {
+func TestFailedDemotionOnDisconnectedNodeBlocksPromotions(t *testing.T) {
 	inMaintenance := func(disconnect func(c *cluster, r *simNode)) func(c *cluster, r *simNode) {
 		return func(c *cluster, r *simNode) {
 			c.setClusterOption("maintenance-mode", "true")
@@ -113,7 +113,7 @@ func TestFailedDemotionOnADisconnectedNodeBlocksPromotions(t *testing.T) {
 }
 
 // The simulation's checker fails this test if r2 starts before r0 has started successfully.
-func TestFailedStartOnADisconnectedNodeBlocksItsDependents(t *testing.T) {
+func TestFailedStartOnDisconnectedNodeBlocksItsDependents(t *testing.T) {
 	for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
 		t.Run(node, func(t *testing.T) {
 			c := withEditedRemotes(t, "<constraints>", `<constraints><rsc_order id="ord" first="`+rsc+`" then="r2"/>
@@ -135,7 +135,7 @@ func TestFailedStartOnADisconnectedNodeBlocksItsDependents(t *testing.T) {
 	}
 }
 
-func TestRemoteDaemonMayStopInMaintenanceWhileAnOperationRuns(t *testing.T) {
+func TestRemoteDaemonMayStopInMaintenanceWhileOperationRuns(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
 		"demote":  func(c *cluster, _ string) { c.movePromotedRoleAway() },
@@ -159,7 +159,7 @@ func TestRemoteDaemonMayStopInMaintenanceWhileAnOperationRuns(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeSurvivesAnOutageDuringAProbeInMaintenance(t *testing.T) {
+func TestRemoteNodeSurvivesOutageDuringProbeInMaintenance(t *testing.T) {
 	for node, rsc := range map[string]string{"far": "r0", "inner": "r1"} {
 		t.Run(node, func(t *testing.T) {
 			c := withEditedRemotes(t)
@@ -180,7 +180,7 @@ func TestRemoteNodeSurvivesAnOutageDuringAProbeInMaintenance(t *testing.T) {
 }
 
 // The simulation's checker fails this test if r0 starts elsewhere while it is active on the remote node.
-func TestRemoteNodeIsReconnectedAfterAnOutageInMaintenanceHidesAResult(t *testing.T) {
+func TestRemoteNodeIsReconnectedIfResultWasLostDuringMaintenance(t *testing.T) {
 	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
 		t.Run(action, func(t *testing.T) {
 			withControl(t, "the outage ends", func(t *testing.T, ends bool) {

@@ -36,7 +36,7 @@ func forEachConnectionMaintenance(t *testing.T, test func(c *cluster, r *simNode
 	}
 }
 
-func TestRemoteNodeSurvivesANetworkOutageDuringMaintenance(t *testing.T) {
+func TestRemoteNodeSurvivesNetworkOutageDuringMaintenance(t *testing.T) {
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		set(true)
 		c.cutRemote(r, 40*time.Second)
@@ -61,7 +61,7 @@ func TestRemoteNodeIsFencedIfItIsStillUnreachableAfterMaintenance(t *testing.T) 
 }
 
 // The outage falls between two monitors of the connection, so the executor never reports a change.
-func TestRemoteResourcesAreMonitoredAfterAnIgnoredConnectionFailure(t *testing.T) {
+func TestRemoteResourcesAreMonitoredAfterIgnoredConnectionFailure(t *testing.T) {
 	c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="60s" timeout="10s" on-fail="ignore"`)
 	far := c.remote("far")
 	c.cutRemote(far, 20*time.Second)

@@ -51,7 +51,7 @@ func TestOldFailureCausesNoFencingWhenReconnectIntervalIsAdded(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeIsReconnectedAfterAChangeDuringItsReconnectInterval(t *testing.T) {
+func TestRemoteNodeIsReconnectedIfClusterChangesDuringReconnectInterval(t *testing.T) {
 	for name, change := range map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,
 		"the status section is lost":   func(c *cluster, _ int) { c.loseStatusSection() },
@@ -62,7 +62,7 @@ func TestRemoteNodeIsReconnectedAfterAChangeDuringItsReconnectInterval(t *testin
 			change(c, holder)
 			c.waitFor("a new connection", time.Minute, c.isPlacedOnRemotes)
 
-			// The old failure must not count while the connection moves.
+			// Moving the connection must not cause a second fencing for the old failure.
 			c.slow["far migrate_from"] = 3 * time.Second
 			c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+far.far.holder+`" score="-INFINITY"/>`)
 			c.runFor(time.Second)

@@ -47,7 +47,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// Only the DC's verdict refutes a device's report; see announceVerdict. No other failure names a device.
+		// A failure cancels a device's earlier report of success only if it is the DC's rejection of that report; see
+		// announceVerdict. Such a rejection is the only kind of failure that names a device.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// withSlowSBD returns a cluster in which r0 runs on node3 and a poison pill takes two minutes. A pill does not reset a
-// node that is in the ring, as is the case while the node's watcher waits for an older pill to expire.
+// withSlowSBD returns a cluster in which r0 runs on node3 and a poison pill takes two minutes. In this cluster, a
+// pill does not reset a node that is in the ring. That imitates a node whose watcher is waiting for an older pill to
+// expire.
 func withSlowSBD(t *testing.T) *cluster {
 	t.Helper()
 	c := withSBD(t, withOption(fencedConfig(), "stonith-timeout", "150s"), "lrmd")
@@ -20,7 +21,7 @@ func withSlowSBD(t *testing.T) *cluster {
 
 // The target reboots in less than msgwait. Its messaging daemon enters the ring, but its executor and controller do not
 // start until the pill has expired. A second pill would make them wait again.
-func TestPoisonPillFencesANodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
+func TestPoisonPillFencesNodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
 	c := withSlowSBD(t)
 	c.crash(2)
 	c.runFor(time.Minute)

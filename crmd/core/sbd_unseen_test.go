@@ -13,7 +13,7 @@ import (
 
 // A node that is cut off cannot know whether a live migration is bringing a resource to it. If it stopped watching the
 // disks, a poison pill would count as delivered although that resource keeps running.
-func TestIsolatedIdleNodeKeepsItsSBDWatcherIfAResourceCouldArrive(t *testing.T) {
+func TestIsolatedIdleNodeKeepsItsSBDWatcherIfResourceCouldArrive(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
 		allowMigrate          string
@@ -44,7 +44,7 @@ func TestIsolatedIdleNodeKeepsItsSBDWatcherIfAResourceCouldArrive(t *testing.T) 
 	}
 }
 
-func TestLastNodeOfAStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
+func TestLastNodeOfStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
 	for _, size := range []int{2, 3} {
 		c := sbdClusterWithIdleNode2(t, size, "true")
 		for _, n := range c.nodes {
@@ -90,9 +90,10 @@ func sbdClusterWithIdleNode2(t *testing.T, size int, allowMigrate string) *clust
 	return c
 }
 
-// A client delays a fencing for longer than the configuration would. The target's controller restarts meanwhile, so the
-// new one has not seen the order. It must not tell the executor that the node is safe without its disks.
-func TestSBDDisksAreRequiredDuringAFencingThatAClientDelays(t *testing.T) {
+// A client delays a fencing for longer than the configuration would. The target's controller restarts meanwhile, so
+// the new controller has not seen the command to run the fence device. Even so, it must not tell the executor that
+// the node may keep running without its SBD disks.
+func TestSBDDisksAreRequiredWhileClientDelaysFencing(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(3 * time.Minute)

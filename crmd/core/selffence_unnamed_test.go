@@ -59,7 +59,7 @@ func TestUnnamedNodeGetsNoPoisonPillAfterItRetractedItsRecord(t *testing.T) {
 	}
 }
 
-func TestColdStartRecoversFromADeadUnnamedNode(t *testing.T) {
+func TestColdStartRecoversFromDeadUnnamedNode(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
 		c.editViews(omitAbsentNames)
@@ -68,7 +68,7 @@ func TestColdStartRecoversFromADeadUnnamedNode(t *testing.T) {
 	})
 }
 
-func TestColdStartWithoutANodelistRecoversBySBD(t *testing.T) {
+func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.crash(2)
 	c.editViews(omitAbsentNodes)
@@ -77,7 +77,7 @@ func TestColdStartWithoutANodelistRecoversBySBD(t *testing.T) {
 }
 
 // Each half of the split has quorum and may send the other half a poison pill.
-func TestTwoNodesWithoutANodelistNeedSBDDisksDuringASplit(t *testing.T) {
+func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
 	c.editViews(omitAbsentNodes)
@@ -93,8 +93,8 @@ func TestTwoNodesWithoutANodelistNeedSBDDisksDuringASplit(t *testing.T) {
 	c.wantSafeFromFencing(false, false)
 }
 
-// The restarted controller has never seen the other nodes, but they are waiting for its watchdog.
-func TestPossibleMigrationTargetWithoutANodelistIsResetAfterARestart(t *testing.T) {
+// The restarted controller has never seen the other nodes, but they are waiting for its watchdog to reset its node.
+func TestPossibleMigrationTargetIsResetAfterRestartWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editViews(omitAbsentNodes)
 	c.split(map[int]int{2: 1})

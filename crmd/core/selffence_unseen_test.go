@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// Fencing is enabled just after the CIB daemon of the device's node has hung. Node3 does not watch the SBD disks.
-func TestPoisonPillIsCheckedIfTheSenderMissedThatFencingIsEnabled(t *testing.T) {
+// The CIB daemon hangs on the node that runs the fence device, so that node misses that fencing gets enabled. Node3
+// does not watch the SBD disks, so a poison pill must not count as fencing it.
+func TestSenderWithOutdatedCIBChecksThatTargetWatchesSBDDisks(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)
@@ -26,9 +27,9 @@ func TestPoisonPillIsCheckedIfTheSenderMissedThatFencingIsEnabled(t *testing.T) 
 	c.wantNode3Unfenced()
 }
 
-// The CIB daemon of node3 hangs before the SBD device is added. If node3 has lost its disks, only the order tells it
-// about the poison pill.
-func TestNodeWithoutTheSBDDeviceInItsCIBNeedsDisksWhileItIsFenced(t *testing.T) {
+// The CIB daemon of node3 hangs before the SBD device is added. If node3 has lost its disks, it can learn of a poison
+// pill only from the DC's command to run the device.
+func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
 		n.sbd.watcher = "lrmd"
@@ -50,9 +51,10 @@ func TestNodeWithoutTheSBDDeviceInItsCIBNeedsDisksWhileItIsFenced(t *testing.T) 
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// Node3 is cut off just as it stops its stack in maintenance mode, so only its own CIB has the retraction. Its stack is
-// started and stopped again before the watchdog fires. The simulation fails the test if r0 runs on two nodes.
-func TestNextControllerDoesNotTrustAnUnconfirmedRetraction(t *testing.T) {
+// Node3 is cut off just as it stops its stack in maintenance mode, so it retracts its self-fencing record only in its
+// own CIB. Its stack is started and stopped again before the watchdog fires. The simulation fails the test if r0 runs
+// on two nodes.
+func TestNextControllerDoesNotTrustUnconfirmedRetraction(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -76,7 +78,7 @@ func TestNextControllerDoesNotTrustAnUnconfirmedRetraction(t *testing.T) {
 }
 
 // Node3 is cut off with an unmanaged resource, and its controller restarts before its stack is stopped.
-func TestIsolatedNodeKeepsItsSBDWatcherAfterAControllerRestart(t *testing.T) {
+func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
 	c.setMeta("r0", "is-managed", "false")
@@ -93,8 +95,8 @@ func TestIsolatedNodeKeepsItsSBDWatcherAfterAControllerRestart(t *testing.T) {
 	}
 }
 
-// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its record there, so the other
-// nodes would consider it fenced by a poison pill.
+// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its self-fencing record there,
+// so the other nodes would consider it fenced by a poison pill.
 func TestNodeThatIgnoresQuorumStartsNothingWithoutItsSBDWatcher(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 	n := c.nodes[2]

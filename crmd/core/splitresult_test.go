@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node is isolated while it is being fenced, and ends its own copy of the operation as failed. It is a member
-// again when the device reports that it has cut the node off.
-func TestTargetReactsToAFencingThatItConsideredFailed(t *testing.T) {
+// A node is isolated while it is being fenced, and records the operation as failed. The node has rejoined by the time
+// the fence device reports success.
+func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)
@@ -35,7 +35,7 @@ func TestTargetReactsToAFencingThatItConsideredFailed(t *testing.T) {
 
 // The DC is isolated while it waits for a slow device. The other nodes complete the operation, and the target reboots
 // and runs r0 again. The DC returns, keeps its role and then receives its own device's answer.
-func TestReturningDCDoesNotApplyOldFencingToAMember(t *testing.T) {
+func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

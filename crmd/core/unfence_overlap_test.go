@@ -28,7 +28,7 @@ func diskClusterWithoutNode3(t *testing.T) (*cluster, *simNode) {
 
 // The configuration changes while a node is being unfenced, and then the DC changes. The running agent does not know
 // of the new disk, so the new DC must not record the node as unfenced for it.
-func TestUnfencingOfAFormerDCDoesNotCoverALaterConfiguration(t *testing.T) {
+func TestUnfencingByFormerDCDoesNotCountAfterConfigurationChange(t *testing.T) {
 	for name, change := range map[string]string{
 		"parameter": deviceParameter("devices", "/dev/new"),
 		"device": `<resources><primitive id="port" class="stonith" type="fence_disk">
@@ -57,8 +57,9 @@ func TestUnfencingOfAFormerDCDoesNotCoverALaterConfiguration(t *testing.T) {
 	}
 }
 
-// A node is lost while a device hangs in its unfencing. Its fencing waits for that agent, but not for retries.
-func TestUnfencingOfALostNodeIsNotRetriedOnOtherNodes(t *testing.T) {
+// A fence agent hangs while it is unfencing a node, and that node is then lost. The node's fencing waits for the hung
+// agent, but the unfencing must not be retried first.
+func TestUnfencingOfLostNodeIsNotRetriedOnOtherNodes(t *testing.T) {
 	c := newCluster(t, 2, 5, withStorageFencing(fencedConfig())).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%5]
 	c.deadDevice, c.fenceRuns = "fence", nil

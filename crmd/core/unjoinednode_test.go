@@ -16,8 +16,9 @@ func (c *cluster) addLeftoverNode() {
 	c.runFor(time.Minute)
 }
 
-// No resource can migrate from a node that has never joined, so that node is no reason for a reset.
-func TestUnjoinedNodeDoesNotKeepTheSBDWatcherOfAnIdleNode(t *testing.T) {
+// No resource can migrate from a node that has never joined, so an idle node need not keep its SBD watcher because of
+// such a node.
+func TestIdleNodeReleasesSBDWatcherIfAbsentPeerNeverJoined(t *testing.T) {
 	for name, hasLeftover := range map[string]bool{"only the CIB lists it": true, "the nodelist has it": false} {
 		t.Run(name, func(t *testing.T) {
 			config := withOption(strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1), "startup-fencing", "false")
@@ -48,7 +49,7 @@ func TestUnjoinedNodeDoesNotKeepTheSBDWatcherOfAnIdleNode(t *testing.T) {
 	}
 }
 
-func TestLeftoverNodeDoesNotResetTheLastNodeOfAStoppedCluster(t *testing.T) {
+func TestLeftoverNodeDoesNotResetTheLastNodeOfStoppedCluster(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.addLeftoverNode()
 	for _, n := range c.nodes[:2] {

@@ -24,8 +24,9 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 	})
 }
 
-// The new DC finds no result of the monitor, so it does not cancel the monitor before the start.
-func TestStartEndsAMonitorOfTheStoppedRole(t *testing.T) {
+// The DC changes during the first run of a monitor for the Stopped role. The new DC finds no result of that monitor,
+// so it starts the resource without canceling the monitor.
+func TestStartingResourceCancelsItsStoppedRoleMonitor(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")
 	c.slow["r0 monitor"] = 15 * time.Second

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The ring needs a moment to notice that a fenced machine is off. A request that fails meanwhile says nothing about
-// the device that has already succeeded.
-func TestFailedRequestDoesNotVoidAnEarlierFencing(t *testing.T) {
+// The ring needs a moment to notice that a fenced machine is off. If another fencing request fails meanwhile, the
+// first fencing must still count.
+func TestFailedRequestDoesNotInvalidateEarlierFencing(t *testing.T) {
 	for _, name := range []string{"confirmation", "power-off"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, fencedConfig()).bootAndSettle()

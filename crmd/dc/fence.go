@@ -360,9 +360,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// onUnfenced handles a successful "on" operation. The graph's action succeeds only through an operation that was begun
-// for it. An earlier operation may have used outdated device parameters, and a client's "on" request may merely have
-// switched the power on.
+// onUnfenced handles a successful "on" operation. It confirms the graph's unfencing action only if the operation was
+// requested for that action. An earlier operation may have used outdated device parameters, and a client's "on"
+// request may merely have switched the power on.
 func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	if f.EndsCutOff(e) {
 		f.states.clearCutOff(n)

@@ -138,8 +138,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 	}
 }
 
-// deleteLastFailure deletes the record of a resource's last failure, unless another failure replaces it before the
-// deletion applies. The node does not write that failure a second time.
+// deleteLastFailure deletes the record of a resource's last failure. If a newer failure replaces the record before
+// the deletion is applied, the record is kept, because the node would not write that failure again.
 func (t *transitions) deleteLastFailure(uuid, rsc string) {
 	id := rsc + "_last_failure_0"
 	record := document.ChildWith(t.HistoryOf(uuid, rsc), "lrm_rsc_op", "id", id)
@@ -233,8 +233,8 @@ func (t *transitions) onAck(a *wire.Ack) {
 	case !a.OK:
 		t.abandonAction(action, a.Why)
 	case leavesRecord(action):
-		// Only its record proves that an operation has succeeded. An older release acknowledges a canceled
-		// operation without an error.
+		// An acknowledgment does not prove that the operation succeeded; only a record in the CIB does. An older
+		// release also acknowledges a canceled operation without an error.
 		t.abandonAction(action, "the operation ended without a result")
 	default:
 		t.confirm(id, false, false, false)

@@ -93,8 +93,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// A transition does not wait for every action, so it may have ended by now. If the scheduler run in progress began
-// before that, its plan must not take the action over as running.
+// The action's transition may already have ended, because a transition does not wait for every action. If a scheduler
+// run began during that transition and is still in progress, the action is marked as finished for that run too.
+// Otherwise the next transition would treat the action as still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

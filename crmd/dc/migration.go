@@ -69,8 +69,8 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// takeMigrationOrders removes the migration orders whose source is lost, according to the given function. Each order
-// that the CIB has no record of becomes an interrupted migration.
+// takeMigrationOrders stops tracking the migrate_to actions whose source node is lost, as reported by isLost. If the
+// CIB has no record of such an action, the method notes it as an interrupted migration.
 func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	var kept []view.MigrationOrder
 	for _, o := range s.MigrationOrders {
@@ -84,7 +84,8 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 	s.MigrationOrders = kept
 }
 
-// isAbsent reports whether no controller speaks for a node, and the DC is not waiting for one to restart.
+// isAbsent reports whether no running controller is responsible for a node, and the DC is not waiting for one to
+// restart.
 func (s *nodeStates) isAbsent(uuid string) bool {
 	if n := s.Peers.ByUUID(uuid); n != nil {
 		return !n.Online() && s.Record(n).GraceLeft(s.Now.Mono, s.Cfg.Grace) <= 0
@@ -118,10 +119,10 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 	}
 }
 
-// findErasedMigrations looks for unfinished migrations whose operation record has disappeared from
-// the source node. It handles them as if the source had been fenced. The record disappears when the
-// source's executor is restarted cleanly, or when its history is refreshed. A record on a source
-// that is written off counts as erased, because the scheduler does not read it.
+// findErasedMigrations looks for unfinished migrations whose operation record has disappeared from the source node.
+// It handles them as if the source had been fenced. The record disappears when the source's executor is restarted
+// cleanly, or when its history is refreshed. A record also counts as erased if the scheduler ignores the source's
+// history (see isWrittenOff).
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -146,7 +147,8 @@ func (s *nodeStates) findErasedMigrations() {
 		case joining:
 			unfinished = append(unfinished, m)
 		case record != nil && !isLast && s.targetHistorySuffices(m, record):
-			// The migration is over. A later operation on the source would not prove that by itself.
+			// The migration is over: the source has run a later operation, and the scheduler can rely on the target's
+			// history. The later operation alone would not prove it.
 		case record == nil, s.isWrittenOff(m.source):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
@@ -171,8 +173,8 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
 }
 
-// reprobeTargets makes the scheduler probe the target of each interrupted migration after the
-// migration's source has been fenced or written off.
+// reprobeTargets makes the scheduler probe the target of each interrupted migration after the migration's source has
+// been fenced, or is being recovered without fencing (see isWrittenOff).
 func (s *nodeStates) reprobeTargets() {
 	s.takeMigrationOrders(s.isAbsent)
 	s.findErasedMigrations()

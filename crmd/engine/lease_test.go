@@ -17,7 +17,7 @@ import (
 )
 
 // The next controller learns from the stored lease whether the watchdog is armed, so a failed feed must not change it.
-func TestLeaseIsStoredOnlyAfterASuccessfulFeed(t *testing.T) {
+func TestLeaseIsStoredOnlyAfterSuccessfulFeed(t *testing.T) {
 	for _, err := range []error{nil, os.ErrNotExist} {
 		synctest.Test(t, func(t *testing.T) {
 			stored := false

@@ -22,7 +22,8 @@ func (b settingsBus) Cmap(context.Context, string) ([]messaging.CmapEntry, error
 	return b.entries, nil
 }
 
-// The core derives the deadlines of a fencing from these timeouts. Without them, it fences a node of a slow ring twice.
+// The controller's core derives its fencing deadlines from the ring's timeouts. If the core did not know that those
+// timeouts are long, it would fence a node twice.
 func TestRingTimeoutsAreReportedToTheCore(t *testing.T) {
 	bus := settingsBus{entries: []messaging.CmapEntry{
 		{Key: "runtime.config.quorum.hold", Value: "18000"},

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// Some devices always switch the same machine, whichever target they are given. Only their list tells which machine
-// that is, so they must not run if the list is unavailable.
-func TestDeviceOfOneMachineDoesNotRunWithoutItsList(t *testing.T) {
+// Some devices always switch the same machine, whichever target they are given. Only the agent's "list" action tells
+// which machine that is, so such a device must not run if that action fails.
+func TestSingleMachineDeviceDoesNotRunIfListActionFails(t *testing.T) {
 	all := []string{"list", "status", "off", "reboot"}
 	for name, c := range map[string]struct {
 		agent  string

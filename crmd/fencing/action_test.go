@@ -11,7 +11,7 @@ import (
 )
 
 // Old configurations use action=off to keep a fenced machine off. The parameter never reaches the agent.
-func TestIgnoredActionParameterDrawsAWarning(t *testing.T) {
+func TestIgnoredActionParameterCausesWarning(t *testing.T) {
 	for action, want := range map[string]bool{"off": true, "reboot": false, "": false} {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config/><nodes/><resources>
 <primitive id="f" class="stonith" type="fence_x"><instance_attributes id="i">

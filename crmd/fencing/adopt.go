@@ -71,9 +71,10 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 	}
 }
 
-// awaitRun waits for a fence device that another DC has started, so that the target is not fenced twice. If the device
-// fails, the operation continues only if another request has joined it meanwhile. A success from before this DC took
-// over is accepted too, unless the target may have been alive since then.
+// awaitRun takes over a fencing operation for which another DC has already started a device. It waits for that
+// device's result, so that the target is not fenced twice. If the device fails, no other device is tried unless a new
+// request for the same fencing has arrived meanwhile. If the device has already succeeded, that result is used,
+// unless the target may have been alive after the success.
 //
 // The method does nothing unless three conditions hold. The device is the only one in its fencing level. The target is
 // known not to have rebooted. The device powers off or resets the target; cutting off storage is not enough, because

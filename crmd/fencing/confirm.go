@@ -24,12 +24,14 @@ func (l *Log) dropConfirmations(target string) {
 	l.confirmed = slices.DeleteFunc(l.confirmed, func(name string) bool { return target == "" || strings.EqualFold(name, target) })
 }
 
-// IsLapsed reports whether e accepts an administrator's confirmation that may no longer hold.
+// IsLapsed reports whether e is the success of a manual confirmation that is outdated, because the target may have
+// returned since the administrator confirmed that it was down.
 func (l *Log) IsLapsed(e Event) bool {
 	return e.Manual() && e.State == StateSuccess && !slices.Contains(l.confirmed, strings.ToLower(e.Target))
 }
 
-// Lapsed returns the failure that replaces the result of a confirmation that may no longer hold.
+// Lapsed returns a copy of e that is marked as failed. It replaces the result of an outdated manual confirmation; see
+// [Log.IsLapsed].
 func (e Event) Lapsed() Event {
 	e.State, e.Cause = StateFailed, string(Withdrawn)
 	e.Why = "the cluster changed before it accepted the confirmation; confirm again if the node is still down"

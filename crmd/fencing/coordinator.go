@@ -124,7 +124,7 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
 	if e, ended := c.log.endOf(req.ID); ended {
-		// The sender has missed the result, so repeat it. The result may be old, so no node must act on it.
+		// The sender has missed the result, so repeat it. The result may be old, so the nodes must not act on it.
 		e.Back = e.State == StateSuccess
 		m.event(e)
 		return out
@@ -345,8 +345,8 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
-			// The device that timed out would probably hang for a waiting operation too. A step that restores power
-			// has no alternative, so it still gets its turn.
+			// The device that timed out would probably hang for a waiting operation too. Postpone that operation's
+			// level, unless its current step restores power, which no other device can do.
 			if other.waits && other.levels[0].currentStep().device.ID == o.device && !other.levels[0].currentStep().lenient {
 				other.postponeLevel()
 			}

@@ -10,7 +10,7 @@ import (
 
 // An agent keeps running when its node is cut off from the ring and from storage. If it revoked the target's access
 // after the unfencing, the target would be a member without its disks.
-func TestUnfencingWaitsForAFencingAgentOnALostNode(t *testing.T) {
+func TestUnfencingWaitsForFencingAgentOnLostNode(t *testing.T) {
 	for _, answers := range []bool{false, true} {
 		log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}
 		s := &script{log: log, c: log.Coordinator(ids("dc"))}

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Two nodes share their power strips. One node's reboot waits for a strip that times out on the other node's outlet.
+// Two nodes share their power strips. The reboot of one node is waiting for a strip when that strip times out while
+// switching the other node's outlet.
 func TestRebootRestoresPowerAfterAnotherOperationTimesOut(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))

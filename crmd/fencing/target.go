@@ -33,8 +33,8 @@ type Target struct {
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
 	OutOfReach string
-	// Planned is set if the scheduler's latest transition fences the node. The cluster's unfencing of the node then
-	// runs no further device, because the fencing would have to wait for it.
+	// Planned is set if the scheduler's latest transition fences the node. If the cluster is unfencing the node, it
+	// then starts no more devices for that, because they would delay the fencing.
 	Planned bool
 }
 

@@ -10,10 +10,10 @@ import (
 )
 
 // An "on" action that takes effect after an "off" undoes a fencing that the cluster relies on. The two actions
-// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents
-// that may still be running an "on". Those agents cannot be killed, because they usually run on the lost node.
-// Likewise, an unfencing waits for the agents that may still be running an "off", which would leave a member without
-// its disks.
+// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents that
+// may still be running an "on". Those agents cannot be killed, because they usually run on the lost node. Likewise,
+// an unfencing waits for the agents that may still be running an "off", because a late "off" would cut a member off
+// from its disks.
 
 // recheckInterval is how often an operation that waits for another agent or for a quorum view is checked again.
 const recheckInterval = time.Second

@@ -35,7 +35,8 @@ func (r *Resource) isOfRunningMonitor(record *etree.Element) bool {
 	return runs && monitor.UserData == document.Get(record, "transition-key")
 }
 
-// copyOngoingFailure returns the last failure as the own record of its monitor, if that monitor is still failing.
+// copyOngoingFailure returns a copy of the last_failure record if the record comes from a monitor that is still
+// failing. The copy has the ID of that monitor's regular record.
 func (r *Resource) copyOngoingFailure() []*etree.Element {
 	old := r.Records[r.failureID()]
 	if !r.isOfRunningMonitor(old) {
@@ -51,8 +52,8 @@ func (r *Resource) copyOngoingFailure() []*etree.Element {
 	return []*etree.Element{moved}
 }
 
-// ClearFailures deletes the resource's failures, except that each monitor that is still failing keeps its failure in its
-// own record. It returns the records to write to the CIB and the IDs of those to delete.
+// ClearFailures deletes the resource's failure records. If a monitor is still failing, its failure is kept in that
+// monitor's regular record. The method returns the records to write to the CIB and the IDs of those to delete.
 func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) {
 	written = r.copyOngoingFailure()
 	for _, e := range written {
@@ -105,8 +106,9 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures copies from a node_state element the monitor failures after which a resource has stayed stopped.
-// The executor drops such a result when the stop cancels the monitor, but a policy such as on-fail=stop depends on it.
+// KeepMonitorFailures restores monitor failures from a node_state element, for the resources that have stayed stopped
+// since they failed. The executor drops such a result when the stop cancels the monitor, but a policy such as
+// on-fail=stop depends on it.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {

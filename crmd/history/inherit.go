@@ -65,8 +65,9 @@ func (r *Resource) lastRecord() *etree.Element {
 	return r.Records[r.ID+"_last_0"]
 }
 
-// staysPromoted reports whether an instance may have been promoted before a result that does not show its role. The
-// result's record must then carry the role, because it replaces the previous record.
+// staysPromoted reports whether the record of a result must state that the instance may still be promoted. That is
+// needed if the previous record showed that role and the result shows no role, because the new record replaces the
+// previous one.
 func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":
@@ -79,8 +80,8 @@ func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) b
 	return MayBePromoted(previous)
 }
 
-// isInconclusive reports whether a probe has ended with a result that the scheduler reads as neither a role nor
-// "stopped".
+// isInconclusive reports whether a probe has ended without showing whether the resource is running, promoted or
+// stopped.
 func isInconclusive(probe lrmd.Result) bool {
 	stopped := []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled, outcome.InvalidParam}
 	return probe.Status != lrmd.StatusPending && !probe.ShowsActive() && !slices.Contains(stopped, probe.ExitCode)

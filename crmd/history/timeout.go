@@ -23,7 +23,7 @@ func LongestTimeout(pending *etree.Element) time.Duration {
 	return Millis(status.Annotation(pending, longestTimeoutAttr))
 }
 
-// SetLongestTimeout sets the result of [LongestTimeout] for a pending record.
+// SetLongestTimeout stores a timeout in a pending record, where [LongestTimeout] reads it.
 func SetLongestTimeout(pending *etree.Element, d time.Duration) {
 	document.Set(pending, longestTimeoutAttr, strconv.FormatInt(d.Milliseconds(), 10))
 }

@@ -45,9 +45,9 @@ func (l *Node) mayMissArrival() bool {
 }
 
 // isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. No other
-// partition can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not reset
-// when a cluster is stopped one node at a time. An entry in the CIB does not count if the node is neither in the
-// nodelist nor known to have joined.
+// partition can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not
+// reset when a cluster is stopped one node at a time. A node that only the CIB lists is ignored, unless it is known
+// to have joined.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

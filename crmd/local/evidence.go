@@ -44,8 +44,9 @@ func isSet(record string) bool {
 	return err == nil || record == recordSet
 }
 
-// clusterNodes returns the known peers, followed by the cluster nodes that only the CIB lists. The peers lack
-// such a node until the ring has reported its nodes, and while its name belongs to another node.
+// clusterNodes returns the known peers, followed by the cluster nodes that only the CIB lists. Such a node can be
+// missing from the peer cache for two reasons: the ring has not reported its nodes yet, or another node has the same
+// name.
 func (l *Node) clusterNodes() []*peer.Node {
 	list := l.Peers.All()
 	for entry := range document.Children(document.Section(l.Root, "nodes"), "node") {
@@ -117,7 +118,7 @@ func (l *Node) evidence(m method, uuid string) string {
 // retracted yet.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
-		// The node may have been removed from the nodelist, and may still count votes by the old one.
+		// The node may have been removed from the nodelist, and may still compute its quorum from the old nodelist.
 		return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf", n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// addressInstance gives a stop, a demotion or a notification the agent and parameters of the running instance. The
-// configuration may have changed since the start, and the agent would then not find the instance.
+// addressInstance returns op with the agent and parameters that the running instance was started with. It changes
+// only stops, demotions and notifications. The configuration may have changed since the start, and with the new
+// parameters the agent might not find the instance.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	switch {
@@ -30,7 +31,8 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	own := l.operationParams(op)
 	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
 	for name, value := range op.Params {
-		// A secret may have been deleted since the start, and only a stop can run without it.
+		// Use the current value in place of a secret, because the secret may have been deleted since the start. Only
+		// a stop can run with a missing secret.
 		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
 			addressed.Params[name] = value
 		}

@@ -225,9 +225,9 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 	})
 }
 
-// recordPending records an operation as pending. A new DC learns of running operations from
-// their pending records, so record-pending=false applies to monitors only. A monitor with a start
-// delay is always recorded, because no transition waits for its result and each would order it again.
+// recordPending records an operation as pending. A new DC learns of running operations from their pending records, so
+// record-pending=false applies to monitors only. A monitor with a start delay is always recorded, because transitions
+// do not wait for its result. Without the record, each new transition would request the monitor again.
 func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])

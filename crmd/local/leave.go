@@ -115,9 +115,10 @@ func (l *Node) continueDeparture() {
 	l.Input(fsa.InTerminate, d.why)
 }
 
-// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition relies
-// on a poison pill. That partition would not see this node leave, so the node must keep watching the SBD disks. A
-// controller that never held a lease has never been in a ring with quorum, so no migration was planned with it.
+// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition
+// relies on a poison pill. That partition would not see this node leave, so the node must keep watching the SBD
+// disks. A controller that never held a lease has never been in a ring with quorum, so no migration to its node can
+// have been planned.
 func (l *Node) mayMissArrivalWithSBD() bool {
 	unseen := !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)

@@ -22,7 +22,7 @@ func monitorOfFS() lrmd.Op {
 
 // The request for the monitor reaches the new executor only after its snapshot. A monitor that outlived the stop would
 // report the stopped resource as failed.
-func TestStopCancelsAMonitorThatWasSubmittedAcrossARestart(t *testing.T) {
+func TestStopCancelsMonitorThatWasSubmittedAcrossRestart(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	started := []lrmd.Result{{Op: startOfFS, CallID: 1}}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: started})
@@ -33,7 +33,7 @@ func TestStopCancelsAMonitorThatWasSubmittedAcrossARestart(t *testing.T) {
 	checkStopCancelsMonitor(t, l)
 }
 
-func TestStopCancelsAMonitorThatWasSubmittedDuringARefresh(t *testing.T) {
+func TestStopCancelsMonitorThatWasSubmittedDuringRefresh(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs")
 	l.eraseHistory("fs", func(cib.Version, error) {})
 	forget := l.Take()[0].(step.ForgetRsc)

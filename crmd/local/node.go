@@ -58,7 +58,8 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
-	// An earlier controller that left the watchdog armed may have retracted its record in this node's CIB only.
+	// An earlier controller that left the watchdog armed may have retracted its self-fencing record only in this
+	// node's CIB. The other nodes would then still rely on the watchdog.
 	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
 	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history

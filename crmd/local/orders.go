@@ -169,8 +169,8 @@ func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {
 }
 
 // OnExpired forgets an expired failure, so that the next join does not write it to the CIB again. The failure of a
-// monitor that is still failing is kept. It may be newer than the plan that clears it, and the executor would not report
-// it again.
+// monitor that is still failing is kept. That failure may have occurred after the scheduler decided to clear the old
+// one, and the executor would not report it again.
 func (l *Node) OnExpired(e *wire.Expired) {
 	m := l.machine
 	if r := l.remotes[e.Node]; r != nil {

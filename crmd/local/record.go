@@ -227,7 +227,8 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	}, then)
 }
 
-// longestTimeout returns the longest time for which op, or a one-shot operation that it may be queued behind, can run.
+// longestTimeout returns the longest timeout, including any start delay, among op and the one-shot operations that op
+// may be queued behind.
 func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
 	longest := op.StartDelay + op.Timeout
 	for _, ops := range []map[string]lrmd.Op{l.accepted, l.unfinishedOps} {

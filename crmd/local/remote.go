@@ -260,9 +260,9 @@ func (l *Node) detach(r *remote, why string) {
 	}
 }
 
-// interruptedResult returns the result of an operation whose session has ended. A monitor or probe changes nothing, so
-// it is only canceled. Any other operation fails. It gets the status "not connected" only if the connection has failed
-// too, because that status makes the scheduler fence the node instead of reconnecting to learn the real result.
+// interruptedResult returns the result of an operation whose session has ended. A monitor or probe changes nothing,
+// so it is only canceled. Any other operation fails. Its status is "not connected" only if the connection has failed
+// too. That status makes the scheduler fence the node instead of reconnecting to learn the real result.
 func (l *Node) interruptedResult(r *remote, op lrmd.Op, err error) lrmd.Result {
 	res := refusedResult(op, err, l.Now.Wall)
 	switch {
@@ -296,7 +296,8 @@ func (l *Node) onMachineTimer(timer string) {
 
 // onUnreachable handles a remote node with which no session can be established. While the connection is in
 // maintenance, that is not a failure. The node is only disconnected, and is fenced later if it cannot be connected
-// again. A recorded failure would get it fenced even if it had long been back.
+// again. Recording a failure would cause the node to be fenced after the maintenance, even if the node were reachable
+// again by then.
 func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	if len(r.held) == 0 && !taken && !l.heldElsewhere(r) && l.isSparedByMaintenance(r) {
 		l.Log(step.Warn, "remote node lost during maintenance; disconnecting it", "node", r.name, "why", why)
@@ -305,14 +306,16 @@ func (l *Node) onUnreachable(r *remote, why string, taken bool) {
 	}
 	l.onConnectionLost(r, why, taken)
 	if op, ok := l.monitorOf(r.name); ok && strings.EqualFold(op.Params["CRM_meta_on_fail"], "ignore") {
-		// The DC will not restart the connection, and the node's resources are not monitored without a session.
+		// Retry from here, because with on-fail=ignore the DC will not restart the connection. Without a session, the
+		// node's resources are not monitored.
 		l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + reattachAfter})
 	}
 }
 
-// isSparedByMaintenance reports whether the connection to a remote node is in maintenance, and a failure would lead to
-// fencing. If fencing is disabled, the failure is harmless, whereas the scheduler would disregard the history of a
-// disconnected remote node.
+// isSparedByMaintenance reports whether a lost remote node should be disconnected without recording a failure. That
+// is the case if its connection is in maintenance and a failure would lead to fencing. If fencing is disabled,
+// recording the failure is the better choice, because the scheduler would disregard the history of a disconnected
+// remote node.
 func (l *Node) isSparedByMaintenance(r *remote) bool {
 	if l.Root == nil || !r.guest && !l.Options.Bool("stonith-enabled") {
 		return false
@@ -400,10 +403,10 @@ func (l *Node) onRemoteFenced(e fencing.Event) {
 	l.erase(r, "lrm")
 }
 
-// drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the
-// connection is unmanaged or the node is in maintenance, the node is disconnected and its resources
-// keep running. That waits for the end of running operations, whose results would otherwise be lost.
-// The remote daemon repeats its request until it is released.
+// drainRemote asks the DC to move all resources off a remote node that wants to shut down. If the connection is
+// unmanaged or the node is in maintenance, the node is disconnected and its resources keep running. The disconnection
+// waits for the end of running operations, whose results would otherwise be lost. The remote daemon repeats its
+// request until it is released.
 func (l *Node) drainRemote(r *remote) {
 	r.shutsDown = true
 	if !r.shown || l.Seen.Attr(r.name, "shutdown") != "" {

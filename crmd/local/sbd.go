@@ -56,8 +56,8 @@ type sentPill struct {
 	device fencing.Device
 }
 
-// configureSBD deliberately ignores stonith-enabled. A client can request a poison pill while fencing is disabled, and
-// the DC may already have a newer configuration than this node.
+// configureSBD reads the SBD settings from the CIB. It deliberately ignores stonith-enabled. A client can request a
+// poison pill while fencing is disabled, and the DC may already have a newer configuration than this node.
 func (l *Node) configureSBD() {
 	m := &l.mailbox
 	m.wanted = sendsPills(document.Section(l.Root, "resources"))
@@ -144,8 +144,9 @@ func (l *Node) isSafeFromFencing() bool {
 		l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
-// hasPendingFencing reports whether the DC has announced a fencing of this node that has not ended. This controller may
-// have missed the order to run the device, and a client can delay that run for longer than the configuration would.
+// hasPendingFencing reports whether the DC has announced a fencing of this node that has not ended. This controller
+// may have missed the command to run the device, and a client can delay that run for longer than the configuration
+// would.
 func (l *Node) hasPendingFencing() bool {
 	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
 		return e.State == fencing.StatePending && e.Action != "on"

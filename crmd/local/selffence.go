@@ -124,11 +124,12 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	})
 }
 
-// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the node
-// must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check is
-// skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its armed
-// watchdog would reset it; otherwise no-quorum-policy decides. The exception is SBD with no-quorum-policy=ignore, which
-// would let the node start everything although a poison pill cannot stop it.
+// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the
+// node must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check
+// is skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its
+// armed watchdog would reset it; otherwise no-quorum-policy decides. However, with no-quorum-policy=ignore, the node
+// must be watching the SBD disks even without quorum. Otherwise it could start every resource, and no poison pill
+// would stop it.
 func (l *Node) whyNotProtected() string {
 	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {

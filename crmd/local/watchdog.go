@@ -39,7 +39,7 @@ type watchdog struct {
 	fedAt     time.Duration // when the watchdog was last fed
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
 	inherited bool          // an earlier controller may have armed the watchdog
-	leftArmed time.Duration // the timeout that the previous controller left, until the first tick takes it over
+	leftArmed time.Duration // the timeout that the previous controller armed; the first tick adopts it
 	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
@@ -433,7 +433,8 @@ func (l *Node) notePartitionRisk() {
 }
 
 // isAnyNodeAbsent reports whether a node is missing from the ring. Without a nodelist, the quorum view lists only the
-// members, and shows an absence only through its votes. Missing votes alone could also be those of a quorum device.
+// members, so an absent node shows up only as missing votes. Those votes could also belong to a quorum device, so the
+// method also requires a known node that is outside the ring.
 func (l *Node) isAnyNodeAbsent() bool {
 	q := &l.Quorum
 	return slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return !n.Member }) ||

@@ -10,7 +10,7 @@ import (
 )
 
 // Two machines have swapped their node IDs since the CIB recorded their names.
-func TestStoredNameGivesWayToANameFromTheRing(t *testing.T) {
+func TestNodeNameFromRingOverridesNameFromCIB(t *testing.T) {
 	stored := func(uuid string) string { return map[string]string{"1": "a", "2": "b"}[uuid] }
 	c := New()
 	c.SetView(messaging.QuorumView{Nodes: []messaging.Node{{ID: 1}, {ID: 2}}})

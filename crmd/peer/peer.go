@@ -124,9 +124,10 @@ func (c *Cache) dropDuplicateNames(listed map[messaging.NodeID]bool) {
 	}
 }
 
-// SetStored makes the cache cover the nodes of the CIB, which are given as names by ID. The ring does not report an
-// absent node that is not in the nodelist, but that node may still run resources. SetStored skips a node whose name
-// belongs to another node. It forgets the nodes that neither the ring nor the CIB knows.
+// SetStored adds the nodes that the CIB lists to the cache. The argument maps their IDs to their names. This is
+// needed because the ring does not report an absent node that is not in the nodelist, although that node may still
+// run resources. SetStored skips a node whose name belongs to another node. It forgets the nodes that neither the
+// ring nor the CIB knows.
 func (c *Cache) SetStored(names map[messaging.NodeID]string) {
 	maps.DeleteFunc(c.nodes, func(_ messaging.NodeID, n *Node) bool { return !n.Configured && !n.Seen })
 	for _, id := range slices.Sorted(maps.Keys(names)) {
@@ -136,8 +137,8 @@ func (c *Cache) SetStored(names map[messaging.NodeID]string) {
 	}
 }
 
-// NameAbsentNodes names the absent nodes for which the ring has reported no name. That happens if the nodelist has only
-// IP addresses. The function stored returns the name that the CIB has for a node ID, or "". A stored name is not used
+// NameAbsentNodes names the absent nodes for which the ring has reported no name. That happens if the nodelist has
+// only IP addresses. The callback returns the name that the CIB has for a node ID, or "". A stored name is not used
 // while it belongs to another node, so this method must be called after each [Cache.SetView].
 func (c *Cache) NameAbsentNodes(stored func(uuid string) string) {
 	unnamed := slices.DeleteFunc(c.All(), func(n *Node) bool { return n.Ring || n.Name != "" && !n.nameIsStored })

@@ -32,7 +32,7 @@ type Config struct {
 	Version string // the program's version, for the dc-version property
 	// BootID identifies the current boot of the machine. It is empty if that is not known.
 	BootID string
-	// BootAge is how long the machine had at least been up when this controller started. It is 0 if that is not known.
+	// BootAge is a lower bound on the machine's uptime when this controller started, or 0 if none is known.
 	BootAge time.Duration
 	// Lease is the watchdog lease left by the previous controller process since the machine booted. It is zero if there
 	// was none, or if that controller disarmed the watchdog.
@@ -111,8 +111,8 @@ type Cluster struct {
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
-	// MigrationOrders lists the live migrations that were ordered since a DC was last idle. Every controller keeps the
-	// list, so that a new DC also knows of a migration that its source could not record.
+	// MigrationOrders lists the live migrations that a DC has started since a DC was last idle. Every controller
+	// keeps the list, so that a new DC also knows of a migration that its source could not record.
 	MigrationOrders []MigrationOrder
 
 	// Fences is this node's log of fencing operations.

@@ -23,8 +23,8 @@ type MigrationOrder struct {
 	Key      string // transition key
 }
 
-// NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The order replaces any
-// earlier one for the same resource and source.
+// NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The new entry
+// replaces any earlier one for the same resource and source.
 func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
 	a := &m.Action
 	if a.Operation != "migrate_to" || a.Primitive == nil {
@@ -36,8 +36,9 @@ func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
 	}), order)
 }
 
-// ForgetMigrationOrders drops the migration orders that an idle DC has dealt with. It keeps those of a source that has
-// not completed its join, because the DC may have gone on without that node's history.
+// ForgetMigrationOrders clears [Cluster.MigrationOrders] once the DC is idle and so has dealt with those migrations.
+// It keeps the entries whose source has not completed its join, because the DC may have gone on without that node's
+// history.
 func (c *Cluster) ForgetMigrationOrders() {
 	c.MigrationOrders = slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
 		return document.Get(c.NodeState(o.Source), "join") != "pending"

@@ -15,8 +15,9 @@ import (
 // possible if other nodes may have had quorum without this node since the fencing was ordered. It also withdraws
 // an administrator's confirmation that has lapsed. Any other event is returned unchanged.
 //
-// A device's result is checked only if some fence device leaves its targets running. The other nodes had to fence this node before
-// they started anything, and any other kind of device would have ended this controller.
+// A device's result is checked only if the cluster has a fence device that leaves its targets running, such as
+// storage fencing. The other nodes had to fence this node before they could start anything. Without such a device,
+// that fencing would have killed this controller.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if c.Fences.IsLapsed(e) {
 		return e.Lapsed()
@@ -33,10 +34,10 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// canVerify reports whether this node can tell if a successful fencing still holds. A present target shows by its boot
-// ID whether it has rebooted, but not whether another partition has unfenced it. The target itself always believes the
-// result, because the other nodes rely on it to stop its resources. A result that has Back set
-// makes no claim about a present target.
+// canVerify reports whether this node can tell if a successful fencing still holds. If the target is present, its
+// boot ID shows whether it has rebooted. However, nothing shows whether another partition has unfenced it. The target
+// itself always believes the result, because the other nodes rely on it to stop its resources. A result with the Back
+// flag needs no check, because it does not claim that a present target is down.
 func (c *Cluster) canVerify(e fencing.Event) bool {
 	return c.isPresent(e.Target) && (e.Back || !c.HasCutOff(e) || strings.EqualFold(e.Target, c.Cfg.Name))
 }

@@ -77,7 +77,7 @@ type Vote struct {
 	Boot string
 	// BootID identifies the boot of the voter's machine. It is empty if the node does not report one.
 	BootID string `codec:",omitempty"`
-	// BootAge is how long the voter's machine has at least been up. It is 0 if the node does not report that.
+	// BootAge is a lower bound on the uptime of the voter's machine. It is 0 if the node does not report one.
 	BootAge time.Duration `codec:",omitempty"`
 	// Fencing lists the voter's runs of fence devices. It is nil if there are none. Earlier releases ignore it.
 	Fencing *FenceRuns `codec:",omitempty"`

@@ -14,7 +14,8 @@ import (
 )
 
 // The controller's timeout is much longer than SBD's. The executor restarts while the controller is not feeding, for
-// example because it is restarting too, or is stopping resources without quorum. The controller keeps its whole timeout.
+// example because it is restarting too, or is stopping resources without quorum. The restart must not shorten the
+// controller's timeout.
 func TestExecutorRestartKeepsTheControllersDeadline(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.vouch, func() { m.Feed(30 * time.Second) })
@@ -27,8 +28,8 @@ func TestExecutorRestartKeepsTheControllersDeadline(t *testing.T) {
 	})
 }
 
-// SBD's timeout is much longer than the controller's, so that the storage may stall. The executor restarts during such
-// a stall, and SBD keeps its whole timeout.
+// SBD's timeout is much longer than the controller's, so that the storage may stall. The executor restarts during
+// such a stall. The restart must not shorten SBD's timeout.
 func TestExecutorRestartKeepsTheSBDDeadline(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()

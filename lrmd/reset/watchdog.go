@@ -107,7 +107,7 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 
 // armedDevice returns the path of the device that this or an earlier executor has armed, or "" if there is none.
 func (w *Watchdog) armedDevice() string {
-	path, _ := os.ReadFile(w.Record) // if this fails, so does the next call
+	path, _ := os.ReadFile(w.Record) // After an error, path is empty and os.Stat fails.
 	if _, err := os.Stat(string(path)); err != nil {
 		return ""
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // Unlike the tests with real unkillable processes, this test needs neither root nor FUSE.
-func TestStopFailsWhileATimedOutStartIsStillRunning(t *testing.T) {
+func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {

@@ -39,8 +39,9 @@ func (h *roleHolds) add(r *rsc, task string, blocked *rsc) {
 	h.add(r, taskStop, blocked)
 }
 
-// isAlreadyEnded reports whether the action belongs to the stop or demotion of a clone or bundle in which no instance
-// has the role to end. Such an action is unrunnable only because there is nothing to do, so it must not block others.
+// isAlreadyEnded reports whether the action is part of stopping a clone or bundle that has no active instance, or of
+// demoting one that has no promoted instance. Such an action is unrunnable only because there is nothing to do, so it
+// must not block other actions.
 func (a *action) isAlreadyEnded() bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
 		return false
@@ -199,8 +200,8 @@ func (held heldRole) enforce(blocked *rsc) (changed bool) {
 	return changed
 }
 
-// blockReplacements keeps the other instances of an anonymous clone from starting on a node that the held instance
-// cannot leave. It reports whether it has blocked any start.
+// blockReplacements handles an anonymous clone instance whose stop is blocked. It keeps the clone's other instances
+// from starting on the node where that instance is still active, and reports whether it has blocked any start.
 func (held heldRole) blockReplacements(blocked *rsc) (changed bool) {
 	r, cause := held.rsc, blocked.latestAction("", taskStop, nil)
 	if held.task != taskStop || cause == nil || !r.top().isAnonymousClone() {

@@ -34,14 +34,14 @@ func graphOfCIB(t *testing.T, root *etree.Element) *graph.Graph {
 	return res.Graph
 }
 
-// addressOfPrimary has the constraints that are usual for the address of a PostgreSQL primary.
+// addressOfPrimary defines an IP address resource, with the constraints that usually tie it to a PostgreSQL primary.
 const addressOfPrimary = `primitive ip op.monitor=10s
 order up c ip first-action=promote then-action=start symmetrical=false kind=Mandatory
 order down c ip first-action=demote then-action=stop symmetrical=false kind=Mandatory
 colocation with ip c INFINITY with-rsc-role=Promoted
 `
 
-func TestStopThatIsOrderedAfterFinishedDemotionRuns(t *testing.T) {
+func TestStopDoesNotWaitForDemotionThatHasFinished(t *testing.T) {
 	for name, c := range map[string]struct{ config, node string }{
 		"clone":        {"clone c meta.promotable=true\n  " + monitoredDB, "n1"},
 		"notified":     {"clone c meta.promotable=true meta.notify=true\n  " + monitoredDB, "n1"},
@@ -66,7 +66,7 @@ func TestStopThatIsOrderedAfterFinishedDemotionRuns(t *testing.T) {
 	}
 }
 
-func TestStopThatIsOrderedAfterStoppedResourceRuns(t *testing.T) {
+func TestStopDoesNotWaitForResourceThatHasStopped(t *testing.T) {
 	for kind, first := range kindsOf("a", "meta.target-role=Stopped") {
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, first+"primitive b\nlocation l b n1 10\n"+
@@ -101,7 +101,7 @@ func TestShutdownWaitsForProbesOnItsNode(t *testing.T) {
 	}
 }
 
-func TestNoInstanceStartsOnTopOfBlockedOne(t *testing.T) {
+func TestNoInstanceStartsOnNodeWithBlockedInstance(t *testing.T) {
 	root := settledStack(t, "node n3 transient.master-db=1\nclone c meta.promotable=true\n"+
 		"  primitive db op.monitor=10s,on-fail=block op.monitor=11s,role=Promoted")
 	setValue(root, "n1-attrs-standby", "on")
@@ -151,7 +151,7 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 	}
 }
 
-func TestPrerequisiteOutlastsFailedStopOnNodeThatCannotBeFenced(t *testing.T) {
+func TestPrerequisiteKeepsRunningWhileDependentMayRunOnUnfencedNode(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0
 node n1
@@ -172,7 +172,7 @@ ran n2 b stop rc=5`)
 	}
 }
 
-func TestExpectedCopyRestartsLikeAnyOtherResource(t *testing.T) {
+func TestOrderingsStillApplyWithStopUnexpected(t *testing.T) {
 	const unexpected = " meta.multiple-active=stop_unexpected op.monitor=10s"
 	for name, config := range map[string]string{
 		"group":         "group g\n  primitive a" + unexpected + "\n  primitive b" + unexpected + "\nlocation l g n1 10",

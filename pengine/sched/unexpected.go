@@ -18,8 +18,8 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 	return r.activeOn(r.node()) && !mustStop && !slices.Contains(r.s.noMigration, r.ID)
 }
 
-// interruptedCopies returns the IDs of the resources whose expected copy keeps running in the finished graph, although
-// a prerequisite stops or restarts.
+// interruptedCopies returns the IDs of the resources that stop_unexpected wrongly leaves running in the finished
+// graph. Each of them has to stop, because a resource that it depends on stops or restarts.
 func (s *scheduler) interruptedCopies() []string {
 	var ids []string
 	for _, a := range s.actions {
@@ -33,8 +33,9 @@ func (s *scheduler) interruptedCopies() []string {
 	return ids
 }
 
-// followsRealStart reports whether a mandatory ordering makes the resource, or one of its ancestors, restart on node n
-// because another resource starts or is promoted. The pseudo start of an expected copy does not count.
+// followsRealStart reports whether a mandatory ordering makes the resource, or one of its ancestors, restart on node
+// n because another resource starts or is promoted. It ignores the pseudo start of a resource that stop_unexpected
+// keeps running.
 func (r *rsc) followsRealStart(n *node) bool {
 	for _, start := range r.findTask(taskStart, nil, false) {
 		if slices.ContainsFunc(start.before, func(in *orderingEdge) bool {

@@ -429,9 +429,9 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// mayRevokeFencing reports whether an unclean node is a remote node that the scheduler will reconnect instead of fencing
-// it, if it can. The failures on such a node still need recovery, because no fencing is certain to end them. Pacemaker
-// ignores those failures, so the result is always false for a CIB that comes from Pacemaker.
+// mayRevokeFencing reports whether an unclean node is a remote node that the scheduler will reconnect instead of
+// fencing it, if it can. Failed resources on such a node still need recovery, because the node may never be fenced.
+// Pacemaker ignores those failures, so the result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) mayRevokeFencing(n *Node) bool {
 	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }

@@ -173,9 +173,9 @@ func (c *Cluster) stopOnMigrationTargets() {
 	}
 }
 
-// recoverFailedMigrations keeps a resource failed until it has been stopped on the target of its failed
-// migrate_to. Call it after all histories have been read, because a stop on the source clears the failure.
-// It leaves a resource alone if some node's own history shows it as active.
+// recoverFailedMigrations handles the resources whose migrate_to has failed. It marks each as failed until the
+// resource has been stopped on the migration's target. Call it after all histories have been read, because reading a
+// stop on the source would clear the mark. It leaves a resource alone if some node's own history shows it as active.
 func (c *Cluster) recoverFailedMigrations() {
 	for _, r := range c.failedMigrations {
 		if r.Role <= RoleStopped && c.IsRunByQuorate() {

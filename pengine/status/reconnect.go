@@ -106,9 +106,9 @@ func (h *entry) isPastConnectionFailure() bool {
 	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// withoutFailuresOfDepartedHolder drops the entries before the last stop from the sorted history of a
-// connection with a reconnect_interval, if node n has stopped the connection and shut down. Nothing can
-// clear a failure on such a node, so the failure would keep the connection stopped until n returns.
+// withoutFailuresOfDepartedHolder returns a connection's sorted history on node n without the entries before the last
+// stop. It removes them only if the connection has a reconnect_interval, and n has stopped the connection and shut
+// down. Nothing can clear a failure on such a node, so the failure would keep the connection stopped until n returns.
 func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*etree.Element) []*etree.Element {
 	if r.ReconnectMS == 0 || n.Online && !n.Pending || n.Unclean || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, n) {
 		return ops

@@ -138,9 +138,9 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 }
 
-// inheritsPromotedRole reports whether the instance was promoted before this entry's operation, which does not change
-// the role. A last_failure entry does not count, because it outlives a later demotion. See [showsFailedDemotion] for
-// stops.
+// inheritsPromotedRole reports whether the instance was promoted before this entry's operation, and the operation
+// left that role unchanged. A last_failure entry is ignored, because it remains in the history after a later
+// demotion. See [showsFailedDemotion] for stops.
 func (h *entry) inheritsPromotedRole() bool {
 	return Annotation(h.xml, RoleAttr) == RolePromoted.String() && h.task != "stop" &&
 		!strings.HasSuffix(h.id, "_last_failure_0") && h.r.Top(false).Is(Promotable)

@@ -16,9 +16,9 @@ import (
 // These shell scripts read and edit /etc/default/quorate, the settings file of a node's daemons.
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
-	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks.
-	// Either may be empty. If a watchdog is armed, the script rejects the changes after which a restarted
-	// lrmd would not feed it in time. The files in /run are those of package lrmd/reset.
+	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
+	// If a watchdog is armed, the script rejects any change that would keep lrmd from feeding that watchdog in time
+	// after a restart. Package lrmd/reset writes the files in /run that the script checks.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)

@@ -41,7 +41,7 @@ type Introduction struct {
 	Run string
 	// Uptime is the age of the process, or at most 0 if it is not known.
 	Uptime time.Duration
-	// BootAge is how long the machine has at least been up, or 0 if that is not known.
+	// BootAge is a lower bound on the machine's uptime, or 0 if none is known.
 	BootAge time.Duration
 }
 
@@ -58,7 +58,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.bootedAt, id.upSince = now, Mark{}
 	case comparable:
 	case id.run == "" && in.Run != "":
-		// This controller has not seen the node before. A node that hides its uptime may have just booted.
+		// This controller has not seen the node before. A node that reports no uptime may have just booted.
 		id.bootedAt = max(now-max(in.Uptime, 0), id.bootedAt)
 	case id.isAway && (in.Run == "" || in.Run != id.previousRun):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
@@ -149,8 +149,8 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
-// UpSince returns the time since which the machine of the node's most recent controller is known to
-// have been up. The mark is unset if no such time is known.
+// UpSince returns the earliest time at which the node is known to have been up in the boot that started its most
+// recent controller. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

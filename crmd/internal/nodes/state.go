@@ -79,7 +79,7 @@ const (
 	cutOffConfirmed Input = "was cut off"
 	cutOffAssumed   Input = "has had time to stop after it was cut off"
 	readmitted      Input = "may have been admitted again"
-	// FenceFailed means that the DC rejected a device's report.
+	// FenceFailed means that the DC rejected a fence device's report of success.
 	FenceFailed Input = "fencing failed"
 )
 

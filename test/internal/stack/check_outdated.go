@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB may be
-// outdated. Three conditions must hold: the cluster needs a majority for quorum, the ring lacks a
-// majority of CIB daemons, and every healthy node shows the wait in its status. A daemon on a
-// replaced disk does not count, because it has forgotten the writes that its node acknowledged.
+// waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB may be outdated. Three
+// conditions must hold: the cluster needs a majority for quorum, the ring lacks a majority of CIB daemons, and every
+// healthy node shows the wait in its status. A daemon whose disk was replaced is treated as absent, because it has
+// forgotten the writes that its node acknowledged.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring
 	configured, replicas := 0, 0
@@ -41,9 +41,9 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
 
-// missingStop describes the first stop that is outstanding while the DC waits for a current CIB, and
-// names the resource. Stops do not wait, unless a node must be fenced first. It returns empty strings if
-// no stop is outstanding.
+// missingStop describes the first stop that is outstanding while the DC waits for a current CIB, and names the
+// resource. The DC must not delay a stop, unless a node must be fenced first. It returns empty strings if no stop is
+// outstanding.
 func (w *world) missingStop(able []*machine) (kind, what string) {
 	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }
 	if slices.ContainsFunc(w.machines, awaitsFencing) || slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {

@@ -26,7 +26,8 @@ const (
 
 // A cibDisk is the directory in which a node stores its CIB.
 type cibDisk struct {
-	// replaced is set from the replacement of the disk until the cluster has settled with this node.
+	// The replaced field is set when the disk is replaced, and cleared once the node has rejoined and the cluster has
+	// settled.
 	replaced bool
 
 	stored    *etree.Element // nil on an empty disk
