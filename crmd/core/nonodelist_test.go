@@ -17,7 +17,7 @@ func withAndWithoutNodelist(t *testing.T, size int, config string, test func(c *
 	t.Run("nodelist", func(t *testing.T) { test(newCluster(t, 2, size, config)) })
 	t.Run("no nodelist", func(t *testing.T) {
 		c := newCluster(t, 2, size, config)
-		c.editViews(omitAbsentNodes)
+		c.editView = omitAbsentNodes
 		test(c)
 	})
 }

@@ -6,7 +6,6 @@ package core
 import (
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,15 +14,6 @@ import (
 
 // A viewEdit changes a quorum view before a controller receives it.
 type viewEdit func(v *messaging.QuorumView)
-
-// viewEdits maps a cluster to its viewEdit, if it has one.
-var viewEdits sync.Map
-
-// editViews applies an edit to all later quorum views of the cluster.
-func (c *cluster) editViews(edit viewEdit) {
-	viewEdits.Store(c, edit)
-	c.t.Cleanup(func() { viewEdits.Delete(c) })
-}
 
 // omitAbsentNames imitates a nodelist that has only IP addresses. A messaging daemon then learns the name of another
 // node only when that node enters its ring.
@@ -50,7 +40,7 @@ func TestUnnamedNodeGetsNoPoisonPillAfterItRetractedItsRecord(t *testing.T) {
 			c.runFor(5 * time.Second)
 			c.requestShutdown(2)
 			c.runFor(5 * time.Second)
-			c.editViews(edit)
+			c.editView = edit
 			c.coldStartWithoutNode3()
 			c.runFor(time.Minute)
 			c.nodes[0].changeOption("maintenance-mode", "false")
@@ -62,7 +52,7 @@ func TestUnnamedNodeGetsNoPoisonPillAfterItRetractedItsRecord(t *testing.T) {
 func TestColdStartRecoversFromDeadUnnamedNode(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.crash(2)
-		c.editViews(omitAbsentNames)
+		c.editView = omitAbsentNames
 		c.coldStartWithoutNode3()
 		c.waitFor("recovery", 2*time.Minute, c.allRunning)
 	})
@@ -71,7 +61,7 @@ func TestColdStartRecoversFromDeadUnnamedNode(t *testing.T) {
 func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.crash(2)
-	c.editViews(omitAbsentNodes)
+	c.editView = omitAbsentNodes
 	c.coldStartWithoutNode3()
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
@@ -80,7 +70,7 @@ func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
 func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
-	c.editViews(omitAbsentNodes)
+	c.editView = omitAbsentNodes
 	for i, n := range c.nodes {
 		n.sbd.watcher = "lrmd"
 		c.boot(i)
@@ -96,7 +86,7 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 // The restarted controller has never seen the other nodes, but they are waiting for its watchdog to reset its node.
 func TestPossibleMigrationTargetIsResetAfterRestartWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
-	c.editViews(omitAbsentNodes)
+	c.editView = omitAbsentNodes
 	c.split(map[int]int{2: 1})
 	c.runFor(time.Second)
 	c.killCRM(2, 100*time.Millisecond)

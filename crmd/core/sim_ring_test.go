@@ -27,8 +27,8 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		v.Quorum, v.Flags = 1, []string{"2Node"}
 	}
 	v.Quorate = v.TotalVotes >= v.Quorum
-	if edit, ok := viewEdits.Load(c); ok {
-		edit.(viewEdit)(&v)
+	if c.editView != nil {
+		c.editView(&v)
 	}
 	return v
 }

@@ -54,6 +54,8 @@ type cluster struct {
 	config    string
 	log       []string
 	check     checker
+	// editView changes each quorum view before a controller receives it. It may be nil.
+	editView viewEdit
 	// fenceOK reports whether fencing a target succeeds.
 	fenceOK func(target string) bool
 	fenced  map[string]int
