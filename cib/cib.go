@@ -213,6 +213,10 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
+// AttrBootID is the transient attribute that identifies the boot during which a node's other transient
+// attributes were set. The DC writes it.
+const AttrBootID = "#boot-id"
+
 // AttrDiscarded is the transient attribute that reports configuration changes lost in a merge of
 // partitions. A node sets it after saving a copy of the losing configuration. The value is the serial
 // number and the version of the latest copy, such as "3 0.42". The attribute is removed once an

@@ -11,6 +11,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
@@ -250,12 +251,9 @@ func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
 
-// bootIDAttr is the attribute in which the DC records the boot that a node's attributes belong to.
-const bootIDAttr = "#boot-id"
-
 func bootIDOf(state *etree.Element) *etree.Element {
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
-		if document.Get(nv, "name") == bootIDAttr {
+		if document.Get(nv, "name") == cib.AttrBootID {
 			return nv
 		}
 	}

@@ -3,6 +3,8 @@
 
 package nodes
 
+import "github.com/quorate/quorate/cib"
+
 // BootIDAttr is a transient attribute that holds a boot ID. It tells during which boot the node's other transient
 // attributes were set.
-const BootIDAttr = "#boot-id"
+const BootIDAttr = cib.AttrBootID
