@@ -119,7 +119,7 @@ func (l *Node) evidence(m method, uuid string) string {
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// The node may have been removed from the nodelist, and may still compute its quorum from the old nodelist.
-		return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf", n.Name)
+		return notInNodelist(n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())
 	if m == byWatchdog && reported == recordRetracted && l.joinedUnconfigured(n.UUID()) {
@@ -194,4 +194,10 @@ func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
 // resetTime returns how long to wait for the reset of a node with the given watchdog timeout and lease.
 func resetTime(timeout, lease time.Duration) time.Duration {
 	return max(2*timeout, lease+feedDelay+timeout)
+}
+
+// notInNodelist returns the reason why a watchdog cannot fence a node that the nodelist lacks.
+func notInNodelist(name string) error {
+	return fmt.Errorf("a watchdog only resets cluster nodes, and %s is not in the nodelist of corosync.conf: "+
+		"if it is down, run stonith_admin --confirm %[1]s", name)
 }

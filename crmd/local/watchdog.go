@@ -285,7 +285,7 @@ func (l *Node) whyNoWatchdogFencing(f *wire.FenceRun) string {
 	case f.Action == "on" || fencing.WatchdogWait(l.Options) == 0:
 		return "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
 	case n == nil:
-		return "a watchdog only resets cluster nodes, and " + f.Target + " is not in the nodelist of corosync.conf"
+		return notInNodelist(f.Target).Error()
 	case !l.usesWatchdogFencing(f.Target):
 		return f.Target + " is not in the host list of " + f.Device
 	case l.whyWatchdogUnsafe() != "":
