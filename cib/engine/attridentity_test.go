@@ -35,6 +35,9 @@ func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
 			mustSetAttr(t, e, cib.AttrUpdate{Node: "node1", Name: "master-db", Value: "100", Dampen: dampen})
 			time.Sleep(2 * dampen)
 			state := document.ByID(e.current.Load().root, "node_state", "1")
+			if document.Child(state, "transient_attributes") == nil {
+				t.Fatalf("delay %v: the attribute was not written", dampen)
+			}
 			if got := document.Get(state, "uname"); got != "Node1" {
 				t.Errorf("delay %v: the node_state is named %q, want Node1", dampen, got)
 			}

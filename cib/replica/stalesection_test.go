@@ -22,15 +22,7 @@ func TestOwnAttributesSurviveMergeWithOutdatedStatusSection(t *testing.T) {
 		w.setAttrOf(n, n, "master-db", "100")
 		w.setAttrOf(n, n, "deleted", "")
 		w.drain()
-		restart := w.killKeepingSnapshot(n)
-		w.kill(other)
-		w.split(1)
-		w.drain()
-		if late {
-			w.start(other)
-			w.drain()
-		}
-		restart()
+		w.mergeDuringRestart(n, other, late)
 		if score, ping := attrOf(cutOff, n, "master-db"), attrOf(cutOff, n, "pingd"); score != "100" || ping != "1000" {
 			t.Errorf("the values are %q and %q, want 100 and 1000", score, ping)
 		}
