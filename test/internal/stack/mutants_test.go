@@ -118,7 +118,7 @@ var mutants = map[string][]edit{
 	"controller-restarts-while-the-device-hangs": {
 		{
 			"crmd/internal/nodes/incarnation.go", "Identify(in Introduction, now time.Duration) {",
-			"$0\nif MUTANT { in.Boot = \"\" }",
+			"$0\nif MUTANT { in.Boot, in.BootAge = \"\", 0 }",
 		},
 		{
 			"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)",
