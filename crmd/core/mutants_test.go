@@ -31,7 +31,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"the DC plans before the CIB shows its writes", "crmd/dc/compute.go", "case t.writer.isWriting() || t.writer.isCIBBehind():", "case false:"},
 	{"a certificate calls a running resource stopped", "crmd/dc/certify.go", "\n\treturn certificate.MayRun,", "\n\treturn certificate.Stopped,"},
 	{"a disarmed watchdog stays on record", "crmd/dc/states.go", "s.clearWatchdogs()", ""},
-	{"the target of a lost migration is not probed", "crmd/dc/down.go", "s.onMigrationSourceFenced(n.UUID())", ""},
+	{"the target of a lost migration is not probed", "crmd/dc/migration.go", "if !m.fenced || s.Root == nil {", "if true {"},
 	{"a stop leaves the monitor running", "crmd/local/invoke.go", "if changesState(op.Action) {", "if false {"},
 	{"a promotion leaves the monitor of the other role", "crmd/local/invoke.go", "l.cancelOp(rsc, op, every, func(err error, _ int) {", "l.cancelOp(rsc, op, 0, func(err error, _ int) {"},
 	{"a lost write is not compared", "crmd/local/node.go", "if ours && err != nil && !view.NoSuch(err) {", "if ours && false {"},
