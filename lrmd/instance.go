@@ -4,6 +4,7 @@
 package lrmd
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -22,6 +23,9 @@ type Instance struct {
 	// Failed is set if a probe or a stop has failed since the resource was started or
 	// found running.
 	Failed bool
+	// Disowned is set if the cluster has given the resource up. It then no longer counts as active. Its
+	// parameters are kept only for a stop or demotion that had already been ordered.
+	Disowned bool
 }
 
 // Known reports whether the instance's agent and parameters are known.
@@ -42,21 +46,40 @@ func (i Instance) Apply(op Op) Op {
 
 // Instances maps the name of each resource that may be active on a node to its [Instance]. Unlike the
 // operation history, this record cannot be erased by a user. An entry is removed only when a result shows
-// that the resource is stopped. A probe that carries [ReleasedParam] ignores the existing entry.
+// that the resource is stopped.
 type Instances map[string]Instance
 
-// ReleasedParam is a meta-attribute that the controller sets on a probe when a new resource reuses the name
-// of an earlier one. It tells the executor to ignore the instance recorded under that name, because the
-// cluster no longer manages the earlier resource.
-const ReleasedParam = "CRM_meta_released"
+// A Disowner is an [Executor] that can give up a resource without stopping it.
+type Disowner interface {
+	// Disown is like [Executor.Forget] for one resource, but also marks the resource's [Instance] as
+	// disowned.
+	Disown(ctx context.Context, resource string) error
+}
 
-// For returns the recorded instance of the operation's resource. It returns the zero instance if there is
-// none, or if the operation is a monitor that carries [ReleasedParam].
-func (m Instances) For(op Op) Instance {
-	if op.Action == "monitor" && op.Params[ReleasedParam] != "" {
-		return Instance{}
+// Disown makes an executor give up a resource. If the executor is not a [Disowner], only the resource's history
+// is deleted.
+func Disown(ctx context.Context, e Executor, resource string) error {
+	if d, ok := e.(Disowner); ok {
+		return d.Disown(ctx, resource)
 	}
-	return m[op.Resource]
+	return e.Forget(ctx, resource)
+}
+
+// Disown marks the instance of a resource as disowned, if there is one.
+func (m Instances) Disown(resource string) {
+	if i, ok := m[resource]; ok {
+		i.Disowned = true
+		m[resource] = i
+	}
+}
+
+// For returns the recorded instance of the operation's resource, or the zero instance if there is none. A
+// monitor ignores a disowned instance, because it belongs to a new resource that reuses the name.
+func (m Instances) For(op Op) Instance {
+	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
+		return i
+	}
+	return Instance{}
 }
 
 // Observe updates m with the result of an operation. A resource is recorded as possibly active as soon as
@@ -142,9 +165,10 @@ func (m Instances) List() []Instance {
 }
 
 // Strays returns the sorted names of the resources in m whose state is unknown, because none of the given
-// results reveals it.
+// results reveals it. Disowned resources are left out.
 func (m Instances) Strays(results []Result) []string {
 	strays := maps.Clone(m)
+	maps.DeleteFunc(strays, func(_ string, i Instance) bool { return i.Disowned })
 	for _, r := range results {
 		if r.Op.ShowsState() {
 			delete(strays, r.Op.Resource)

@@ -38,3 +38,28 @@ func TestReleasedServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 		}
 	})
 }
+
+// A restart of the stacks loses the history, just as a refresh does. Only the refresh releases the service.
+func TestResourceDeletedInMaintenanceIsStoppedUnlessItWasRefreshed(t *testing.T) {
+	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
+		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
+		c.setClusterOption("maintenance-mode", "true")
+		c.deleteElement("prefer-r0")
+		c.deleteAndSettle("//primitive[@id='r0']")
+		for _, n := range c.nodes {
+			n.shutDown()
+			c.waitFor("shutdown", time.Minute, n.hasLeft)
+			c.restartStack(n.i)
+			c.runFor(30 * time.Second)
+		}
+		if refresh {
+			c.startRefresh("r0")
+			c.runFor(5 * time.Second)
+		}
+		c.setClusterOption("maintenance-mode", "false")
+		c.runWithoutFencing(time.Minute)
+		if running := c.nodes[0].lrm.active["r0"]; running != refresh {
+			c.fatalf("r0 is running: %v, want %v", running, refresh)
+		}
+	})
+}

@@ -112,7 +112,7 @@ func (n *simNode) executeOtherAction(e step.Action) {
 		known := n.lrm.cancel(e.Resource, e.Action, e.Interval)
 		n.deliverLater("lrm", 0, step.Cancelled{Token: e.Token, Known: known, Err: nil})
 	case step.ForgetRsc:
-		n.lrm.forget(e.Resource)
+		n.lrm.forget(e)
 		n.deliverLater("lrm", 0, step.Cancelled{Token: e.Token, Known: true, Err: nil})
 	case step.Metadata:
 		n.deliverLater("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})

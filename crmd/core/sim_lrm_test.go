@@ -79,7 +79,13 @@ func (l *simLRM) cancel(rsc, action string, every time.Duration) bool {
 	return known
 }
 
-func (l *simLRM) forget(rsc string) { l.apply(l.core.Forget(l.n.c.now, rsc)) }
+func (l *simLRM) forget(a step.ForgetRsc) {
+	if a.Disown {
+		l.apply(l.core.Disown(l.n.c.now, a.Resource))
+		return
+	}
+	l.apply(l.core.Forget(l.n.c.now, a.Resource))
+}
 
 // whileAlive wraps f so that it does nothing once this executor has died.
 func (l *simLRM) whileAlive(f func()) func() {

@@ -68,7 +68,12 @@ func (e *Engine) cancelOp(m *executorConn, x step.CancelOp) {
 }
 
 func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
-	err := e.withRetries(m, func() error { return m.Forget(m.ctx, x.Resource) })
+	err := e.withRetries(m, func() error {
+		if x.Disown {
+			return lrmd.Disown(m.ctx, m.Executor, x.Resource)
+		}
+		return m.Forget(m.ctx, x.Resource)
+	})
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 

@@ -23,19 +23,14 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 }
 
 // ActiveList lists the resources that were started or found on this node and have not been seen stopped since. The
-// result has the format of [activelist.Attr]. The argument names the resources whose history is about to be erased.
+// result has the format of [activelist.Attr]. The arguments name resources to leave out.
 //
 // A failed probe alone does not put a resource on the list. If it did, setting resource-discovery=never and cleaning up
 // would no longer get rid of the probe failure.
-func (n *Node) ActiveList(erased []string) string {
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(n.instances)), func(id string) bool { return !n.instances[id].Known() })
-	var released []string
-	if n.Released != nil {
-		released = n.Released(ids, erased)
-	}
+func (n *Node) ActiveList(except ...string) string {
 	var list []activelist.Entry
-	for _, id := range ids {
-		if slices.Contains(released, id) {
+	for _, id := range slices.Sorted(maps.Keys(n.instances)) {
+		if i := n.instances[id]; !i.Known() || i.Disowned || slices.Contains(except, id) {
 			continue
 		}
 		a := n.instances[id].Agent
@@ -65,6 +60,13 @@ func (n *Node) Forget(id string) {
 		}
 	}
 	delete(n.resources, id)
+}
+
+// Disown deletes the history of a resource and no longer counts the resource as active, although it may keep running.
+func (n *Node) Disown(id string) {
+	delete(n.resources, id)
+	delete(n.unconfirmed, id)
+	n.instances.Disown(id)
 }
 
 // Unconfirmed returns the resources that were active when their history was deleted, and

@@ -143,10 +143,6 @@ func showsNotRunning(probe *etree.Element) bool {
 
 // A Node is the operation history of this node.
 type Node struct {
-	// The Released function, if set, selects the active resources that the cluster no longer manages. Its second
-	// argument lists the resources whose history is about to be erased.
-	Released func(active, erased []string) []string
-
 	uuid, name string
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
@@ -400,7 +396,7 @@ func sameRun(a, b *etree.Element) bool {
 // LRM builds the whole <lrm> element of the node.
 func (n *Node) LRM() *etree.Element {
 	lrm := document.New("lrm", "id", n.uuid)
-	if active := n.ActiveList(nil); active != "" {
+	if active := n.ActiveList(); active != "" {
 		document.Set(lrm, activelist.Attr, active)
 	}
 	list := document.Add(lrm, "lrm_resources")

@@ -11,58 +11,31 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/activelist"
-	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// listActive writes the list of this node's active resources to the CIB. Call it before erasing the history of the
-// given resources. The list makes the scheduler probe those resources even if probes are disabled on this node. It also
-// lets the scheduler stop a resource that is removed from the configuration before it has been probed.
-func (l *machine) listActive(erased ...string) {
-	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(erased))
+// listActive writes the list of this node's active resources to the CIB, except for the given ones. Call it before
+// erasing any history. The list makes the scheduler probe those resources even if probes are disabled on this node. It
+// also lets the scheduler stop a resource that is removed from the configuration before it has been probed.
+func (l *machine) listActive(except ...string) {
+	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(except...))
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
-// The released method returns the active resources that the cluster must no longer manage. An administrator releases a
-// resource by removing it from the configuration and then erasing its history, usually in maintenance mode. The
-// executor still knows such a resource, but the CIB no longer shows it.
-func (l *machine) released(active, erased []string) []string {
-	shown := l.shownAsActive()
-	for _, id := range erased {
-		delete(shown, id)
+// unconfigured returns those of the given resources that are not in the configuration. An administrator who cleans up
+// such a resource, usually in maintenance mode, asks the cluster to give it up and leave it running. If the history is
+// lost in any other way, the resource stays on the list of active resources and is stopped.
+func (l *machine) unconfigured(ids []string) []string {
+	if l.Root == nil {
+		return nil
 	}
-	var config *status.Cluster
-	var list []string
-	for _, id := range active {
-		if shown[id] || l.Root == nil {
-			continue
-		}
-		if config == nil {
-			c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-			if err != nil {
-				return nil
-			}
-			config = c
-		}
-		if config.FindResource(status.StripInstance(id), status.MatchBasename) == nil {
-			list = append(list, id)
-		}
+	config, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return nil
 	}
-	return list
-}
-
-// markIfNameIsReused handles a new resource that has the same name as one that the cluster no longer manages; see the
-// released method. It adds a flag to the new resource's first probe. Without the flag, the executor would find the old
-// service still running, and the cluster would stop it.
-func (l *machine) markIfNameIsReused(op lrmd.Op) {
-	i := slices.Index(l.releasedIDs, op.Resource)
-	if i < 0 {
-		return
-	}
-	l.releasedIDs = slices.Delete(l.releasedIDs, i, i+1)
-	if op.Action == "monitor" && op.Interval == 0 {
-		op.Params[lrmd.ReleasedParam] = "true"
-	}
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		return config.FindResource(status.StripInstance(id), status.MatchBasename) != nil
+	})
 }
 
 // shownAsActive returns the set of resources that the CIB shows as possibly active here.

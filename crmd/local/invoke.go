@@ -52,7 +52,6 @@ func (l *machine) invoke(m *wire.Invoke) {
 			l.ack(m.Key, err.Error(), cib.Version{})
 			return
 		}
-		l.markIfNameIsReused(op)
 		l.invokeOp(op)
 	}
 }
@@ -107,14 +106,23 @@ func (l *machine) ackAfter(key string) func(cib.Version, error) {
 
 // forgetResource forgets a resource's history, so that it is probed again.
 func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
-	l.listActive(rsc)
+	l.listActive()
 	l.eraseHistory(rsc, then)
 }
 
 // eraseHistory deletes a resource's history from the executor, the controller and the CIB. Call
 // [machine.listActive] first.
 func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
-	t := l.NextToken()
+	l.erase(step.ForgetRsc{Resource: rsc}, then)
+}
+
+// disown is like [machine.eraseHistory], but the node also stops counting the resource as active.
+func (l *machine) disown(rsc string, then func(cib.Version, error)) {
+	l.erase(step.ForgetRsc{Resource: rsc, Disown: true}, then)
+}
+
+func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
+	rsc, t := forget.Resource, l.NextToken()
 	l.answers[t] = func(err error, _ int) {
 		if err == nil && l.leaving {
 			err = errors.New(l.name + " is leaving the cluster, so no probe could restore the history")
@@ -126,6 +134,9 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 		then = l.withErasureNotice(l.history.Resource(rsc), then)
 		monitors := l.unansweredMonitors(l.history.Resource(rsc))
 		l.history.Forget(rsc)
+		if forget.Disown {
+			l.history.Disown(rsc)
+		}
 		l.trackMonitors(monitors...)
 		running := l.runningOps(rsc)
 		if !slices.ContainsFunc(running, func(op lrmd.Op) bool { return op.UserData == l.lastRequested[rsc] }) {
@@ -141,7 +152,8 @@ func (l *machine) eraseHistory(rsc string, then func(cib.Version, error)) {
 		}
 		l.ownWrite(req, then)
 	}
-	l.Emit(step.ForgetRsc{On: l.on, Token: t, Resource: rsc})
+	forget.On, forget.Token = l.on, t
+	l.Emit(forget)
 }
 
 // withErasureNotice wraps the callback of a write that erases a resource's history. The wrapper also tells the DC that

@@ -42,9 +42,6 @@ type machine struct {
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.
 	refusals map[string]error
-	// releasedIDs lists the resources that were left out of the latest list of active resources because the cluster no
-	// longer manages them. A resource is removed from releasedIDs at its next operation.
-	releasedIDs []string
 	// repeatsEndBy is the time by which all repeated operations must have a result.
 	repeatsEndBy time.Duration
 	// The answers map holds the callbacks for requests to the executor. The writes map holds the
@@ -85,10 +82,6 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		answers:     map[step.Token]func(error, int){},
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
-	}
-	l.history.Released = func(active, erased []string) []string {
-		l.releasedIDs = l.released(active, erased)
-		return l.releasedIDs
 	}
 	return l
 }

@@ -94,11 +94,14 @@ func (l *Node) OnForget(f *wire.Forget) {
 		return
 	}
 	why := ""
-	m.listActive(list...)
+	disowned := m.unconfigured(list)
+	m.listActive(disowned...)
 	for _, rsc := range list {
 		forget := m.eraseHistory
 		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {
 			forget = m.forgetFailure
+		} else if slices.Contains(disowned, rsc) {
+			forget = m.disown
 		}
 		forget(rsc, func(v cib.Version, err error) {
 			if err != nil && !view.NoSuch(err) {

@@ -120,6 +120,7 @@ type (
 		On       Machine
 		Token    Token
 		Resource string
+		Disown   bool // the executor also stops counting the resource as active
 	}
 	// Metadata fetches an agent's metadata. The result arrives as a [GotMetadata] event.
 	Metadata struct {

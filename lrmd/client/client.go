@@ -54,6 +54,12 @@ func (c *Client) Forget(ctx context.Context, resource string) error {
 	return c.errs.FromStatus(err)
 }
 
+// Disown implements [lrmd.Disowner].
+func (c *Client) Disown(ctx context.Context, resource string) error {
+	_, err := c.api.Forget(ctx, &lrmdv1.ForgetRequest{Resource: resource, Disown: true})
+	return c.errs.FromStatus(err)
+}
+
 // Metadata implements [lrmd.Executor].
 func (c *Client) Metadata(ctx context.Context, a lrmd.Agent) (string, error) {
 	resp, err := c.api.Metadata(ctx, &lrmdv1.MetadataRequest{Agent: wire.FromAgent(a)})

@@ -212,7 +212,7 @@ func (j *Journal) Grown() bool { return j.gap || j.appended > rewriteAfter && j.
 
 // Save records a change to the queue.
 func (j *Journal) Save(c queue.Change) error {
-	rec := record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten}
+	rec := record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten, Disowned: c.Disowned}
 	if c.Blocked != "" {
 		rec.Blocked = []string{c.Blocked}
 	}

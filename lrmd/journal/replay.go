@@ -30,6 +30,7 @@ type record struct {
 	Result     *lrmd.Result    `json:"result,omitempty"`
 	Dropped    bool            `json:"dropped,omitempty"`
 	Forgotten  string          `json:"forgotten,omitempty"`
+	Disowned   string          `json:"disowned,omitempty"`
 	Run        queue.Run       `json:"run,omitempty"`
 	Process    *agents.Process `json:"process,omitempty"`
 	Origin     *Origin         `json:"origin,omitempty"`
@@ -86,6 +87,8 @@ func (r *replay) apply(rec record) {
 				delete(r.results, k)
 			}
 		}
+	case rec.Disowned != "":
+		r.instances.Disown(rec.Disowned)
 	case rec.Process != nil:
 		r.running[rec.Run] = append(r.running[rec.Run], rec)
 	case rec.Ended:

@@ -8,3 +8,12 @@ import "time"
 // Release deletes the history of all resources. Those that may still be active become
 // strays (see [lrmd.Snapshot]).
 func (c *Core) Release(now time.Duration) []Output { return c.Forget(now, "") }
+
+// Disown deletes a resource's history and marks its [lrmd.Instance] as disowned.
+func (c *Core) Disown(now time.Duration, name string) []Output {
+	c.forget(now, name)
+	c.instances.Disown(name)
+	c.emit(Save{Change{Disowned: name}})
+	c.dispatch(now)
+	return c.takeOutputs()
+}

@@ -74,6 +74,8 @@ type Change struct {
 	Dropped bool
 	// Forgotten names a resource whose history was deleted.
 	Forgotten string
+	// Disowned names a resource whose [lrmd.Instance] was marked as disowned.
+	Disowned string
 	// Blocked names a resource whose agent could not be killed.
 	Blocked string
 }

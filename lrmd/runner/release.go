@@ -11,3 +11,8 @@ import "context"
 func (e *Executor) Release(ctx context.Context) error {
 	return e.runInLoop(ctx, func() { e.apply(e.core.Release(e.cfg.Clock.Now())) })
 }
+
+// Disown implements [lrmd.Disowner].
+func (e *Executor) Disown(ctx context.Context, resource string) error {
+	return e.runInLoop(ctx, func() { e.apply(e.core.Disown(e.cfg.Clock.Now(), resource)) })
+}

@@ -52,3 +52,39 @@ func TestExecutorRemembersActiveResourcesAfterHistoryIsDeleted(t *testing.T) {
 	}
 	check("after a restart", open(t, cfg))
 }
+
+func TestDisownedResourceIsNoStrayButKeepsItsParameters(t *testing.T) {
+	d := conformance.NewDouble()
+	d.Answer("start", agents.Result{})
+	cfg := config(t, d)
+	e := open(t, cfg)
+	w, err := e.Watch(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := conformance.Op("a", "start", 0)
+	start.Params = map[string]string{"ip": "192.0.2.1"}
+	if _, err := e.Execute(t.Context(), start); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Next(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := lrmd.Disown(t.Context(), e, "a"); err != nil {
+		t.Fatal(err)
+	}
+	for restarts := range 3 {
+		if w, err = e.Watch(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		s := w.Snapshot()
+		kept := len(s.Instances) == 1 && s.Instances[0].Disowned && s.Instances[0].Params["ip"] == "192.0.2.1"
+		if len(s.Results)+len(s.Strays) > 0 || !kept {
+			t.Fatalf("after %d restarts, the snapshot is %+v; want only the disowned instance", restarts, s)
+		}
+		if err := e.Close(); err != nil {
+			t.Fatal(err)
+		}
+		e = open(t, cfg)
+	}
+}

@@ -83,6 +83,9 @@ func (s *service) Cancel(ctx context.Context, req *lrmdv1.CancelRequest) (*lrmdv
 }
 
 func (s *service) Forget(ctx context.Context, req *lrmdv1.ForgetRequest) (*lrmdv1.ForgetResponse, error) {
+	if req.GetDisown() {
+		return &lrmdv1.ForgetResponse{}, lrmd.Disown(ctx, s.e, req.GetResource())
+	}
 	return &lrmdv1.ForgetResponse{}, s.e.Forget(ctx, req.GetResource())
 }
 

@@ -99,7 +99,9 @@ func FromSnapshot(s lrmd.Snapshot) *lrmdv1.Snapshot {
 		p.InFlight = append(p.InFlight, FromOp(op))
 	}
 	for _, i := range s.Instances {
-		p.Instances = append(p.Instances, &lrmdv1.Instance{Resource: i.Resource, Agent: FromAgent(i.Agent), Params: i.Params, Failed: i.Failed})
+		p.Instances = append(p.Instances, &lrmdv1.Instance{
+			Resource: i.Resource, Agent: FromAgent(i.Agent), Params: i.Params, Failed: i.Failed, Disowned: i.Disowned,
+		})
 	}
 	return p
 }
@@ -118,7 +120,7 @@ func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
 	}
 	for _, i := range p.GetInstances() {
 		s.Instances = append(s.Instances, lrmd.Instance{
-			Resource: i.GetResource(), Agent: ToAgent(i.GetAgent()), Params: i.GetParams(), Failed: i.GetFailed(),
+			Resource: i.GetResource(), Agent: ToAgent(i.GetAgent()), Params: i.GetParams(), Failed: i.GetFailed(), Disowned: i.GetDisowned(),
 		})
 	}
 	return s

@@ -437,7 +437,9 @@ type Instance struct {
 	Agent  *Agent            `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
 	Params map[string]string `protobuf:"bytes,3,rep,name=params,proto3" json:"params,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Set if a probe or a stop has failed since the resource was started or found running.
-	Failed        bool `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Failed bool `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	// The cluster has given the resource up.
+	Disowned      bool `protobuf:"varint,5,opt,name=disowned,proto3" json:"disowned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -496,6 +498,13 @@ func (x *Instance) GetParams() map[string]string {
 func (x *Instance) GetFailed() bool {
 	if x != nil {
 		return x.Failed
+	}
+	return false
+}
+
+func (x *Instance) GetDisowned() bool {
+	if x != nil {
+		return x.Disowned
 	}
 	return false
 }
@@ -698,8 +707,10 @@ func (x *CancelResponse) GetKnown() bool {
 
 // ForgetRequest names a resource.
 type ForgetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Resource      string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Resource string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	// If disown is set, the executor also stops counting the resource as active.
+	Disown        bool `protobuf:"varint,2,opt,name=disown,proto3" json:"disown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -739,6 +750,13 @@ func (x *ForgetRequest) GetResource() string {
 		return x.Resource
 	}
 	return ""
+}
+
+func (x *ForgetRequest) GetDisown() bool {
+	if x != nil {
+		return x.Disown
+	}
+	return false
 }
 
 // ForgetResponse is empty.
@@ -1788,12 +1806,13 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
 	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
 	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
-	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xd6\x01\n" +
+	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xf2\x01\n" +
 	"\bInstance\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
 	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
 	"\x06params\x18\x03 \x03(\v2\x1d.lrmd.v1.Instance.ParamsEntryR\x06params\x12\x16\n" +
-	"\x06failed\x18\x04 \x01(\bR\x06failed\x1a9\n" +
+	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
+	"\bdisowned\x18\x05 \x01(\bR\bdisowned\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"-\n" +
@@ -1806,9 +1825,10 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x125\n" +
 	"\binterval\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\binterval\"&\n" +
 	"\x0eCancelResponse\x12\x14\n" +
-	"\x05known\x18\x01 \x01(\bR\x05known\"+\n" +
+	"\x05known\x18\x01 \x01(\bR\x05known\"C\n" +
 	"\rForgetRequest\x12\x1a\n" +
-	"\bresource\x18\x01 \x01(\tR\bresource\"\x10\n" +
+	"\bresource\x18\x01 \x01(\tR\bresource\x12\x16\n" +
+	"\x06disown\x18\x02 \x01(\bR\x06disown\"\x10\n" +
 	"\x0eForgetResponse\"\x0e\n" +
 	"\fWatchRequest\"t\n" +
 	"\rWatchResponse\x12/\n" +

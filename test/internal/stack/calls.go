@@ -154,6 +154,9 @@ func (c *controller) forget(a step.ForgetRsc) {
 			return step.Cancelled{Token: a.Token, Known: true, Err: errUnavailable}, nil
 		}
 		e.forget(a.Resource)
+		if a.Disown {
+			e.apply(e.core.Disown(c.w.now, a.Resource))
+		}
 		return step.Cancelled{Token: a.Token, Known: true}, nil
 	})
 }
