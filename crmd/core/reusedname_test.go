@@ -49,9 +49,11 @@ func TestResourceDeletedInMaintenanceIsStoppedUnlessItWasRefreshed(t *testing.T)
 		for _, n := range c.nodes {
 			n.shutDown()
 			c.waitFor("shutdown", time.Minute, n.hasLeft)
-			c.restartStack(n.i)
-			c.runFor(30 * time.Second)
 		}
+		for _, n := range c.nodes {
+			n.restartWithoutStatus()
+		}
+		c.runFor(time.Minute)
 		if refresh {
 			c.startRefresh("r0")
 			c.runFor(5 * time.Second)
