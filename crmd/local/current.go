@@ -64,7 +64,6 @@ func (l *Node) checkCIB() {
 func (l *Node) onCIBChecked(v cib.Version, err error) {
 	c := &l.cibCheck
 	c.token, c.settled, c.passed, c.version = 0, true, err == nil, v
-	c.version.NumUpdates = 0
 	l.CIBCheck.Answered(c.passed, l.Now.Mono)
 	if l.mayLackWrites() { // Retry after a success too: if the CIB is replaced, that version may never arrive.
 		c.delay = min(max(2*c.delay, firstCheckDelay), rewriteDelay)
