@@ -83,6 +83,7 @@ type membership struct {
 	hadQuorum  bool
 	fresh      freshness
 	lostQuorum bool // see [statement.LostQuorum]
+	continuity continuity
 }
 
 // ringState is what a replica knows about the ring.
@@ -375,6 +376,7 @@ func (c *Core) onGroupLost() {
 	c.splitAt, c.position = operation.VersionOf(c.root), position{}
 	c.noteSeparation(c.continuing)
 	c.leaveTerm()
+	c.setContinuity(interrupted)
 	c.ring, c.ringID, c.fresh = nil, messaging.RingID{}, freshness{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
 	c.lineage, c.tag, c.continuing = "", "", nil
@@ -410,6 +412,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	if len(c.continuing) < len(together) {
 		c.noteSeparation(together)
 		c.leaveTerm() // the members that left may have continued without this one
+		c.withdrawVouching()
 	}
 	c.noteNodesDown(ch.Left)
 	c.forgetDeparted(ch.Left)

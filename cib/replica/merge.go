@@ -87,6 +87,7 @@ func configDigest(root *etree.Element) string {
 // chose.
 func (c *Core) adoptRecord(ch choice) {
 	c.presentVoters, c.section, c.sectionHadTerm = nil, "", false
+	c.adoptContinuity(ch.status)
 	if !c.hasTerms() {
 		// This group uses an older protocol without election terms. Drop the stored term,
 		// because it would soon be out of date.

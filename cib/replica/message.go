@@ -123,6 +123,9 @@ type statement struct {
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
 	LostQuorum bool `codec:"lq,omitempty"`
+	// Continuous is set if no quorum device can have voted for a partition without the member's status
+	// section; see [continuity].
+	Continuous bool `codec:"ct,omitempty"`
 	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
 	HoldsTicket bool `codec:"ht,omitempty"`
 	// Resumed is set if the member's status section comes from the snapshot that it saved

@@ -131,6 +131,7 @@ func runScenario(t testing.TB, seed uint64, s scenario, mutate func(*message)) *
 	w.quiet, w.lossy, w.noNodeList, w.mutate = true, true, s.noNodeList, mutate
 	w.checksDisks = !s.arbiter && !s.grow
 	if s.arbiter {
+		w.deviceVotes = 1
 		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
 	}
 	for i, n := range w.nodes {

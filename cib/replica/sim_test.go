@@ -71,6 +71,8 @@ type simCluster struct {
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
+	// deviceVotes, if not 0, makes the tieBreaker a quorum device with that many votes.
+	deviceVotes uint32
 	// mutate, if set, injects a bug into a message before it is ordered.
 	mutate func(*message)
 	// If noNodeList is set, a quorum view names only the nodes that are in the ring.
@@ -163,6 +165,9 @@ func (w *simCluster) quorumView(part int) messaging.QuorumView {
 		}
 	}
 	view.Quorate = 2*view.TotalVotes > view.ExpectedVotes || w.tieBreaker != nil && w.tieBreaker(part)
+	if w.deviceVotes > 0 {
+		w.countDeviceVotes(&view, part)
+	}
 	return view
 }
 

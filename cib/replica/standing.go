@@ -29,6 +29,9 @@ type ringReport struct {
 	Members []messaging.NodeID `codec:"m"`           // the nodes that are in the ring
 	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
 	Current bool               `codec:"c,omitempty"` // the sender's hadAllWrites flag; see [freshness]
+
+	NeedsDevice bool `codec:"d,omitempty"` // the ring has quorum only because of a quorum device
+	Interrupted bool `codec:"i,omitempty"` // the sender's status section may have missed a revocation; see [continuity]
 }
 
 // onQuorumView handles a new quorum view.
@@ -39,7 +42,9 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 			report.Members = append(report.Members, n.ID)
 		}
 	}
+	report.NeedsDevice = needsDevice(view)
 	c.ring = &report
+	c.trackContinuity(view)
 	c.lostQuorum = c.lostQuorum || !view.Quorate
 	c.fresh.upToDate = c.fresh.upToDate && view.Quorate
 	c.fresh.hadAllWrites = c.fresh.hadAllWrites && view.Quorate
@@ -57,7 +62,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
-		report.Current = c.fresh.hadAllWrites
+		report.Current, report.Interrupted = c.fresh.hadAllWrites, c.continuity == interrupted
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: &report})
 	}
 }
@@ -71,6 +76,7 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	}
 	c.reports[from] = report
 	c.adoptReport(c.decisiveReport(report))
+	c.checkContinuity(report)
 	// If the sender has all acknowledged writes, so does this member, because they have synchronized their
 	// documents. A report from an earlier ring proves nothing, because the group may be about to end.
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.standingOf(c.self) > standingWeak || report.Current) {

@@ -65,6 +65,9 @@ func Start(cfg Config) *Core {
 	default:
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
 		c.savedSection, c.savedFrom, c.savedNames = saved.Status.XML, saved.Section, saved.Had
+		if !saved.Interrupted {
+			c.continuity = continuous
+		}
 	}
 	return c
 }
@@ -87,6 +90,8 @@ type savedStatus struct {
 	// The Had field lists the attributes of this node that replicas in other partitions may still hold. The names are
 	// sorted.
 	Had []string `codec:"h,omitempty"`
+	// Interrupted is set unless the section is known to have missed no revocation; see [continuity].
+	Interrupted bool `codec:"g,omitempty"`
 }
 
 // Snapshot returns the present state, or nil if the replica is not in a working group.
@@ -102,6 +107,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
+	saved.Interrupted = c.continuity != continuous
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}
 }
 

@@ -99,7 +99,7 @@ func (c *Core) makeStatement(sameGroup bool) statement {
 	}
 	st.Record, st.Own = c.record, c.ownAttrs()
 	st.Configured, st.Config = isConfigured(c.root), configDigest(c.root)
-	st.InTerm, st.LostQuorum = c.auth.established, c.lostQuorum
+	st.InTerm, st.LostQuorum, st.Continuous = c.auth.established, c.lostQuorum, c.continuity == continuous
 	st.HoldsTicket = len(c.grants) > 0 && c.auth.standing > standingNone && !c.lostQuorum
 	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
 	st.Section, st.SectionHadTerm = c.section, c.sectionHadTerm

@@ -44,7 +44,7 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	return next
 }
 
-// doubts tracks the ticket grants that a merge dropped only because the status section was outdated. It
+// doubts tracks the ticket grants that were dropped only because the status section may be outdated. It
 // maps each grant's name to its ticket. Another partition may still hold such a grant. The grant is not
 // recorded as revoked unless a client revokes the ticket in this partition.
 //
@@ -251,7 +251,7 @@ func (c *Core) revocationOf(ticket string, source statement) string {
 	return ""
 }
 
-// Reasons why a replica loses a grant at a restart or a merge.
+// Reasons why a replica loses a grant without a revocation.
 const (
 	noSnapshot     = "the node or its cluster stack was restarted, or cibd left no snapshot"
 	oldSnapshot    = "cibd was down for too long to use its snapshot"
@@ -259,6 +259,7 @@ const (
 	replicasAbsent = "cibd restarted, and another node's cibd, which may have revoked it, did not return in time"
 	otherStatus    = "the status section of another node was chosen, and does not grant it"
 	outdatedStatus = "the cluster continued without the nodes that held it, and may have revoked it"
+	deviceVoteLost = "quorum was lost, and the quorum device may have voted for absent nodes that revoked it"
 
 	unorderedRevocation = "a client revoked it on nodes that did not know of the grant, possibly after the grant"
 )
