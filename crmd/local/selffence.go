@@ -81,8 +81,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		}
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
-	case m == bySBD && l.mayHaveSBDRival():
-		// Keep watching the disks. Another partition may not have seen the retraction, and can still fence this node.
+	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveDeviceRival():
+		// Keep the method working. Another partition may not have seen the retraction, and can still fence this node.
 	case l.lease.from <= last.endedAt:
 		// A successful write does not prove that the other nodes saw the retraction. The CIB also
 		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
