@@ -62,7 +62,11 @@ func (c *Core) decide(k *cluster) (decided bool) {
 	if !reportsAgree(k) {
 		return false
 	}
-	winners := pickWinners(k)
+	parts, ok := contenders(k)
+	if !ok {
+		return false
+	}
+	winners := pickWinners(k, parts)
 	k.decided = true
 	k.winners = winners
 	for _, cl := range k.clients {
@@ -107,21 +111,48 @@ func (c *Core) sendVote(cl *client, v qnet.Vote) {
 }
 
 // reportsAgree reports whether the clients' reports are complete and consistent. All clients
-// must have sent their node lists and must agree on the configured nodes. The clients
-// within each partition must also agree on its ring and members.
+// must have sent their node lists. The clients within each partition must agree on its ring, its
+// members and the configured nodes.
 func reportsAgree(k *cluster) bool {
 	for _, a := range k.clients {
-		if !a.hasReported() || !sameNodes(a.reports.config, k.clients[0].reports.config) {
+		if !a.hasReported() {
 			return false
 		}
 		for _, m := range a.reports.members {
 			b := k.byNode(m.ID)
-			if b != nil && (a.reports.ring != b.reports.ring || !sameNodes(a.reports.members, b.reports.members)) {
+			if b != nil && !a.reports.matches(&b.reports) {
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// matches reports whether two clients describe the same ring of the same cluster.
+func (r *clientReports) matches(other *clientReports) bool {
+	return r.ring == other.ring && sameNodes(r.members, other.members) && sameNodes(r.config, other.config)
+}
+
+// contenders returns the partitions that compete for the vote. They all have the same nodelist.
+//
+// A node that missed a change of the nodelist, or was removed from it, must neither get the vote nor
+// keep the cluster from getting it. The nodelist that counts is that of the nodes that had the vote
+// last. If that leaves partitions with different nodelists that could win, ok is false.
+func contenders(k *cluster) (parts []*partition, ok bool) {
+	parts = partitions(k)
+	active := slices.DeleteFunc(slices.Clone(parts), func(p *partition) bool { return !p.overlaps(k.granted) })
+	parts = slices.DeleteFunc(parts, func(p *partition) bool {
+		isMinority := k.clients[0].algorithm == qnet.FFSplit && 2*len(p.members) < len(p.nodelist())
+		return isMinority || len(active) > 0 && !slices.ContainsFunc(active, p.hasSameNodelist)
+	})
+	return parts, !slices.ContainsFunc(parts, func(p *partition) bool { return !p.hasSameNodelist(parts[0]) })
+}
+
+// nodelist returns the nodes that are configured in the partition.
+func (p *partition) nodelist() []qnet.Node { return p.clients[0].reports.config }
+
+func (p *partition) hasSameNodelist(other *partition) bool {
+	return sameNodes(p.nodelist(), other.nodelist())
 }
 
 func sameNodes(a, b []qnet.Node) bool {
@@ -172,8 +203,10 @@ func (p *partition) nodes() (out []uint32) {
 
 // pickWinners returns the winning nodes according to the cluster's algorithm, or nil if none
 // win.
-func pickWinners(k *cluster) []uint32 {
-	parts := partitions(k)
+func pickWinners(k *cluster, parts []*partition) []uint32 {
+	if len(parts) == 0 {
+		return nil
+	}
 	var best *partition
 	switch k.clients[0].algorithm {
 	case qnet.Test:
@@ -197,7 +230,7 @@ func pickWinners(k *cluster) []uint32 {
 // always wins, and a partition with fewer than half never wins. Two equal halves are compared by
 // their heuristics scores, then by their numbers of clients, and finally by the tie breakers.
 func ffsplit(k *cluster, parts []*partition) *partition {
-	configured := len(k.clients[0].reports.config)
+	configured := len(parts[0].nodelist())
 	var halves []*partition
 	for _, p := range parts {
 		switch n := 2 * len(p.members); {
@@ -212,7 +245,7 @@ func ffsplit(k *cluster, parts []*partition) *partition {
 	if !slices.ContainsFunc(k.clients, func(cl *client) bool { return !cl.keep }) {
 		halves = highestBy(halves, func(p *partition) int { return boolToInt(p.overlaps(k.granted)) })
 	}
-	return breakTie(halves, tieNode(k.clients[0].tie, k.clients[0].reports.config))
+	return breakTie(halves, tieNode(k.clients[0].tie, parts[0].nodelist()))
 }
 
 // lastManStanding implements the last-man-standing algorithm. It chooses the partition with the

@@ -4,6 +4,7 @@
 package qnetd
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -230,6 +231,7 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 			return
 		}
 		cl.reports.config, cl.reports.confVersion = m.Nodes, m.ConfVersion
+		c.warnIfNodelistDiffers(cl)
 		vote = c.reconsider(cl)
 	case qnet.Membership:
 		if !own {
@@ -244,6 +246,17 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 	}
 	cl.lastVote = vote
 	c.reply(cl, m, &qnet.Message{Type: qnet.NodeListReply, ListType: m.ListType, Ring: qnet.Some(cl.reports.ring), Vote: vote})
+}
+
+// warnIfNodelistDiffers logs a warning if another client of the cluster has a different nodelist.
+func (c *Core) warnIfNodelistDiffers(cl *client) {
+	for _, other := range cl.cluster.clients {
+		if len(other.reports.config) > 0 && !sameNodes(cl.reports.config, other.reports.config) {
+			c.notice(cl, true, "nodelists differ",
+				fmt.Sprintf("node %d has another nodelist, which can delay or prevent the vote: update or stop the outdated node", other.node))
+			return
+		}
+	}
 }
 
 // reconsider decides again which partition gets the vote, after a client has sent a
