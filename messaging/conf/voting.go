@@ -90,6 +90,10 @@ func (b *builder) warnOfSecondQuorum() {
 			"the partition with the device's vote is quorate even if another partition has a majority; give the device more votes instead",
 		},
 		{
+			q.Device.Model == ModelNet && q.Device.Net.Algorithm == "test", "device.net.algorithm",
+			"the algorithm test gives the vote to every partition; use ffsplit or lms",
+		},
+		{
 			!c.isTwoNode() && tooLow, "expected_votes",
 			fmt.Sprintf("it is %d, but %d votes are configured", c.ExpectedVotes(), all),
 		},

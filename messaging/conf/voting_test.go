@@ -47,6 +47,7 @@ func TestUnsafeQuorumOptionsProduceWarnings(t *testing.T) {
 		{5, "expected_votes: 4", "", false, false},
 		{5, "expected_votes: 4\nauto_tie_breaker: 1", "expected_votes" + twoQuorums, false, false},
 		{5, "expected_votes: 3", "expected_votes" + twoQuorums, false, false},
+		{2, "device {\nmodel: net\nnet {\nhost: 192.0.2.9\nalgorithm: test\n}\n}", "device.net.algorithm" + twoQuorums, false, false},
 		{3, "device {\nmodel: disk\nmaster_wins: 1\ndisk {\npath: /dev/x\n}\n}", "device.master_wins" + twoQuorums, false, false},
 	} {
 		c := readVoting(t, tc.nodes, tc.options)
