@@ -58,8 +58,8 @@ type Config struct {
 	Interval time.Duration
 }
 
-// An Event is one input of the state machine: *Ring, *Quorum, *Connected, *Secured, *Received,
-// *Disconnected, *Checked or *Ticked.
+// An Event is one input of the state machine: *Ring, *Stalled, *Quorum, *Connected, *Secured,
+// *Received, *Disconnected, *Checked or *Ticked.
 type Event interface{ event() }
 
 // A Ring event reports a new membership.
@@ -67,6 +67,10 @@ type Ring struct {
 	ID      qnet.RingID
 	Members []uint32
 }
+
+// A Stalled event reports that the node is in no ring and cannot form one. The client disconnects
+// until the next [Ring] event, because the server decides nothing while a report is outdated.
+type Stalled struct{}
 
 // A Quorum event reports the node's quorum state.
 type Quorum struct {
@@ -100,6 +104,7 @@ type Checked struct {
 type Ticked struct{}
 
 func (*Ring) event()         {}
+func (*Stalled) event()      {}
 func (*Quorum) event()       {}
 func (*Connected) event()    {}
 func (*Secured) event()      {}

@@ -39,6 +39,7 @@ type Core struct {
 	ring         qnet.RingID
 	members      []uint32
 	known        bool // the node has a ring
+	stalled      bool // the node cannot form a ring
 	ringReported bool // the ring has been reported to the server
 	cast         bool
 	decided      bool // a Vote has been emitted for this ring
@@ -65,6 +66,11 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	switch ev := ev.(type) {
 	case *Ring:
 		c.onRing(ev)
+	case *Stalled:
+		c.stalled = true
+		if c.phase != idle {
+			c.hangUp("this node cannot form a ring")
+		}
 	case *Quorum:
 		c.onQuorum(ev)
 	case *Connected:
@@ -111,7 +117,7 @@ func (c *Core) VoteExpiry() time.Duration {
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	switch c.phase {
 	case idle:
-		return c.since + Reconnect, true
+		return c.since + Reconnect, !c.stalled
 	case connected:
 		at = min(c.leaseExpiry(), c.beat)
 		if c.cfg.Checks == On && !c.running {
@@ -126,7 +132,7 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 func (c *Core) tick() {
 	switch {
 	case c.phase == idle:
-		if c.now >= c.since+Reconnect {
+		if !c.stalled && c.now >= c.since+Reconnect {
 			c.enter(dialing)
 			c.secured = false
 			c.emit(&Dial{})
@@ -198,7 +204,7 @@ func (c *Core) onRing(ev *Ring) {
 		return
 	}
 	c.ring, c.members, c.known, c.ringReported = ev.ID, ev.Members, true, false
-	c.cast, c.decided, c.syncing = false, false, false
+	c.cast, c.decided, c.syncing, c.stalled = false, false, false, false
 	if c.phase != connected {
 		c.setVote(false) // without a connection to the server, the new ring gets no vote
 		return

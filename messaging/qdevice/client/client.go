@@ -162,6 +162,10 @@ func (c *Client) onViewChange(ctx context.Context) {
 	c.mu.Lock()
 	v := c.view
 	c.mu.Unlock()
+	if v.Stalled {
+		c.step(ctx, &qdevice.Stalled{})
+		return
+	}
 	if v.Ring.Seq == 0 {
 		return // not in a ring yet
 	}

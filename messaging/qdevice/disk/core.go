@@ -53,7 +53,7 @@ func (c *Config) takeoverDelay() time.Duration {
 // over, on a disk that responds quickly.
 func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.maxIOTime() + 6*c.Interval }
 
-// An Event is one input of the state machine: *Ring, *Checked, *Read, *Wrote or *Ticked.
+// An Event is one input of the state machine: *Ring, *Stalled, *Checked, *Read, *Wrote or *Ticked.
 type Event interface{ event() }
 
 // A Ring event reports a new membership.
@@ -62,6 +62,10 @@ type Ring struct {
 	Seq     uint64
 	Members []uint32
 }
+
+// A Stalled event reports that the node is in no ring and cannot form one. The node stops writing
+// to the disk until the next [Ring] event, so that another node can become the leader.
+type Stalled struct{}
 
 // A Checked event carries the latest result of the heuristics.
 type Checked struct{ Pass bool }
@@ -84,6 +88,7 @@ type Wrote struct {
 type Ticked struct{}
 
 func (*Ring) event()    {}
+func (*Stalled) event() {}
 func (*Checked) event() {}
 func (*Read) event()    {}
 func (*Wrote) event()   {}
@@ -193,6 +198,9 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 			c.ring, c.known, c.decided, c.cast = *ev, true, false, false
 			c.ringAt = now
 		}
+	case *Stalled:
+		c.vote(false)
+		c.known, c.leading, c.claimed = false, false, 0
 	case *Checked:
 		c.pass = ev.Pass
 	case *Read:

@@ -149,6 +149,10 @@ func (d *Device) onViewChange(ctx context.Context) {
 	d.mu.Lock()
 	v := d.view
 	d.mu.Unlock()
+	if v.Stalled {
+		d.step(ctx, &disk.Stalled{})
+		return
+	}
 	if v.Ring.Seq == 0 || v.Ring == d.ring {
 		return
 	}
