@@ -4,6 +4,8 @@
 package quorum
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -172,4 +174,31 @@ func (c *Core) Result() Result {
 		}
 	}
 	return r
+}
+
+// KeepsQuorum reports whether the current membership is quorate and would remain so if it were
+// reduced to the given members, none of which may have restarted since the membership was counted.
+// The quorum device's vote counts if this node has it for the newest ring.
+func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
+	if !c.quorate || !slices.Contains(stayed, c.cfg.Self) {
+		return false
+	}
+	rest := *c
+	rest.members, rest.nodes = nil, map[messaging.NodeID]*node{}
+	for _, id := range c.members {
+		if !slices.Contains(stayed, id) {
+			continue
+		}
+		n := *c.nodes[id]
+		if n.info.Memory != nil && c.informed && !c.round.uninformed {
+			// The member has confirmed a rule since it announced its memory, if not before.
+			memory := *n.info.Memory
+			memory.Informed = true
+			n.info.Memory = &memory
+		}
+		rest.members, rest.nodes[id] = append(rest.members, id), &n
+	}
+	rest.accepted = rest.isAccepted(c.canShrink() && c.cfg.WaitForAll)
+	rest.recalculate(nil)
+	return rest.quorate
 }

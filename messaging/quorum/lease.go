@@ -123,6 +123,24 @@ func (l *Lease) View() {
 	l.parted = false
 }
 
+// SettledTokens is the number of tokens that a node must receive after installing a ring before it
+// may call [Lease.Extend]. By then, every other member has installed that ring too.
+const SettledTokens = 2
+
+// Extend lets the tokens of the most recently installed ring renew the lease on the previous quorum
+// view, which stays in use until that ring has been synchronized. Without this, the nodes that wait
+// for the lease of a lost member would see their own leases expire first.
+//
+// The caller must know that the members that stayed with this node are a quorum (see
+// [Core.KeepsQuorum]). Any other quorate partition then contains one of those members, and that
+// member waits from its last token on this ring. An expired lease is not extended, because another
+// partition may have acted since.
+func (l *Lease) Extend(now time.Duration) {
+	if l.parted && !l.gone && l.Valid(now) {
+		l.started = max(l.started, l.before)
+	}
+}
+
 // The Until method returns the time at which the lease on the current quorum view expires. The
 // result ok is false if the lease never expires.
 func (l *Lease) Until() (at time.Duration, ok bool) {

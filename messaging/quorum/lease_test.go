@@ -219,3 +219,19 @@ func TestLeaseNeverExpiresWhenAloneOrDisabled(t *testing.T) {
 		t.Error("bound")
 	}
 }
+
+func TestNewRingExtendsOnlyUnexpiredLease(t *testing.T) {
+	for installed, want := range map[time.Duration]bool{500 * time.Millisecond: true, 1100 * time.Millisecond: false} {
+		l := NewLease(time.Second, -time.Hour)
+		l.Install(0, false, false)
+		l.View()
+		l.Install(installed, true, false)
+		for now := installed; now < 3*time.Second; now += 100 * time.Millisecond {
+			l.Token(now)
+			l.Extend(now)
+		}
+		if got := l.Valid(3 * time.Second); got != want {
+			t.Errorf("with a ring that was installed at %v, the lease is valid: %t", installed, got)
+		}
+	}
+}

@@ -159,7 +159,9 @@ func (c *Core) countNewMembership() []Action {
 	// started, so the votes of freshly started nodes have to count.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
-	c.wfa = c.cfg.WaitForAll && !c.quorate
+	// A membership without quorum makes wait_for_all apply again. That does not include a membership
+	// in which other members are quorate, and this node only has yet to receive the device's vote.
+	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = latest.Base
 	} else {

@@ -127,6 +127,8 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	// disable the option too. It is safe only if restarted nodes wait for all other nodes, and with
 	// the new configuration they no longer do.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
+	// auto_tie_breaker may have been disabled only because the number of votes was odd.
+	c.cfg.AutoTieBreaker = c.cfg.AutoTieBreaker || cfg.AutoTieBreaker
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)

@@ -63,6 +63,8 @@ var methods = [...]method{
 	{"reload.Changing", (*reload.Core).Changing},
 	{"reload.Synced", (*reload.Core).Synced},
 	{"reload.Follow", (*reload.Core).Follow},
+
+	{"lease.Extend", (*quorum.Lease).Extend},
 }
 
 // ringEvent marks a record as an event for the Totem state machine. In all other records, the same
@@ -213,6 +215,11 @@ func (l *Lease) Part() {
 // Install calls [quorum.Lease.Install] and records the call.
 func (l *Lease) Install(now time.Duration, lost, alone bool) time.Duration {
 	return recordCall(l.t, now, "lease.Install", func() time.Duration { return l.Lease.Install(now, lost, alone) }, lost, alone)
+}
+
+// Extend calls [quorum.Lease.Extend] and records the call.
+func (l *Lease) Extend(now time.Duration) {
+	recordVoidCall(l.t, now, "lease.Extend", func() { l.Lease.Extend(now) })
 }
 
 // View calls [quorum.Lease.View] and records the call.

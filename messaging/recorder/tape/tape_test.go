@@ -140,6 +140,7 @@ func (l *testNode) makeAllCalls() {
 	l.lease.Token(l.now + 1)
 	l.lease.Part()
 	l.lease.Install(l.now+2, true, false)
+	l.lease.Extend(l.now + 3)
 	l.lease.View()
 
 	l.links.Add(2, 0)
@@ -226,7 +227,7 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 		texts[name] = true
 	}
 	quiet := map[string]string{
-		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info Result",
+		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info KeepsQuorum Result",
 		"lease":  "Margin On Until Valid",
 		"links":  "Alive Choose Down GroupSettled Late MTU Reached Route Settled States Up Uses",
 		"reload": "Catching Open Stamp Wants",
