@@ -281,6 +281,7 @@ func (e *Engine) tick() {
 	e.warnIfTokenOverdue()
 	e.suggestTokenTimeout()
 	e.reloadIfAddressChanged()
+	e.withdrawIfStalled()
 	if len(e.peers) == 0 || len(e.cfg.Nodes) == 0 {
 		e.multicastHello()
 	}

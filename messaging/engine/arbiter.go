@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/quorum"
+	"github.com/quorate/quorate/messaging/totem"
 )
 
 // An expiringArbiter is an [Arbiter] whose vote is valid for a limited time.
@@ -44,7 +45,25 @@ func (e *Engine) runArbiter(ctx context.Context) {
 			}
 		})
 	}
+	e.arbitration.inRing = e.cfg.Clock.Now()
 	e.arbitration.start()
+}
+
+// withdrawIfStalled withdraws this node from arbitration if it has had no ring for the device's
+// timeout because its disk does not store the ring number. The node would otherwise keep reporting
+// its last ring, and the device would never give its vote to the ring that the other nodes formed.
+func (e *Engine) withdrawIfStalled() {
+	a, now := &e.arbitration, e.cfg.Clock.Now()
+	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
+	switch {
+	case !waitsForDisk || e.core.State() == totem.Operational:
+		a.inRing = now
+	case e.cfg.Device.Arbiter != nil && !a.stalled && now-a.inRing >= e.cfg.Device.Timeout:
+		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; withdrawing from the quorum device",
+			"for", e.cfg.Device.Timeout)
+		a.stalled = true
+		e.notifyArbiter()
+	}
 }
 
 // reconfigureVotes applies reloaded quorum settings, and replaces, adds or removes the quorum

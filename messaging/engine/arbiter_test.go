@@ -95,7 +95,9 @@ func (c *witnessClient) Entries() []messaging.CmapEntry { return nil }
 
 // events returns the changes of the view and the server's messages since the last call.
 func (c *witnessClient) events() (out []qdevice.Event) {
-	if v := c.view.Load(); v != nil && v.Ring.Seq != 0 {
+	if v := c.view.Load(); v != nil && v.Stalled {
+		out = append(out, &qdevice.Stalled{})
+	} else if v != nil && v.Ring.Seq != 0 {
 		var members []uint32
 		for _, id := range v.Members {
 			members = append(members, uint32(id))

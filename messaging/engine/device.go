@@ -45,6 +45,9 @@ type ArbiterView struct {
 	Nodes    []messaging.NodeID // all configured nodes
 	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
+	// Stalled is true if the node is in no ring and cannot form one. The device must then withdraw
+	// from arbitration until the Ring field changes, so that the other nodes can get its vote.
+	Stalled bool
 }
 
 // DeviceConfig holds the engine's settings for a quorum device.
@@ -87,6 +90,15 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
+	// The stayed field lists the members of the published quorum view that have been in every ring
+	// of this node since. The installed field is the value of tokens when the last ring was
+	// installed.
+	stayed    []messaging.NodeID
+	installed uint64
+	// The inRing field is the last time at which the node was seen in a ring or was able to form
+	// one. For the stalled field, see ArbiterView.Stalled.
+	inRing  time.Duration
+	stalled bool
 	// decisive points to the quorum device while the published quorum view depends on the device's
 	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
@@ -99,7 +111,10 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
-	a.lost = false
+	a.lost, a.installed = false, a.tokens
+	a.stayed = slices.DeleteFunc(a.stayed, func(id messaging.NodeID) bool {
+		return !slices.Contains(c.Members, id) || slices.Contains(c.Joined, id)
+	})
 	if e.votes.Hopeless(c.Members) || e.hasAllNodes(c.Members) {
 		a.after = 0 // skip the wait for leases if the ring cannot be quorate or has all nodes
 	}
@@ -109,13 +124,15 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	// must stay inquorate. Clients still see the quorum view of an older ring, and the device may
 	// have given its vote to another partition since then.
 	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
-	a.holding = true
+	a.holding, a.stalled = true, false
 	e.notifyArbiter()
-	if a.needsDevice {
+	if alive {
 		// The device does not renew its vote while it decides about the new ring. Allow it more
-		// time than usual. Otherwise the vote could time out first, and clients would see a loss of
-		// quorum.
+		// time than usual. Otherwise it could count as dead first, and neither this ring nor the
+		// next one would wait for its vote.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
+	}
+	if a.needsDevice {
 		if a.syncTimer != nil {
 			a.syncTimer.Stop()
 		}
@@ -181,11 +198,25 @@ func (e *Engine) renewLease() {
 	if n := e.core.Stats().TokensReceived; n != a.tokens {
 		a.tokens = n
 		a.lease.Token(e.cfg.Clock.Now())
+		e.extendLease()
 		e.publishLeaseExpiry()
 		if a.expired {
 			e.publishView()
 		}
 	}
+}
+
+// extendLease keeps the previous ring's quorum view valid while a new ring is synchronizing, if the
+// members that have stayed with this node are a quorum.
+func (e *Engine) extendLease() {
+	a := &e.arbitration
+	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {
+		return
+	}
+	if arbiter, expires := e.cfg.Device.Arbiter.(expiringArbiter); expires && e.votes.DeviceDecides(a.stayed) {
+		a.decisive.Store(&arbiter)
+	}
+	a.lease.Extend(e.cfg.Clock.Now())
 }
 
 // checkLease reports whether the quorum lease is still valid, and sets a timer for its expiry.
@@ -243,7 +274,7 @@ func (e *Engine) notifyArbiter() {
 	r := e.votes.Result()
 	v := ArbiterView{
 		Ring: e.ring, Members: slices.Clone(e.ringSet), Quorate: r.Quorate, Expected: r.ExpectedVotes,
-		WaitForAll: slices.Contains(r.Flags, "WaitForAll"),
+		WaitForAll: slices.Contains(r.Flags, "WaitForAll"), Stalled: e.arbitration.stalled,
 	}
 	for _, n := range e.cfg.Nodes {
 		v.Nodes = append(v.Nodes, n.ID)

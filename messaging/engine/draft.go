@@ -207,14 +207,19 @@ func (e *Engine) applyDraft(d *Draft) error {
 	e.updatePeers()
 	e.ringMTU = c.Totem.MTU
 	e.reconfigureRing(c.Totem)
+	absentMayBeQuorate := !e.votes.Result().Quorate || old.Quorum.TwoNode || old.Device.Arbiter != nil
 	e.reconfigureVotes(c.quorumConfig(), c.Device)
 	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
 		e.cfg.Log.Warn("the reload changed node votes; check that all nodes have applied it, because otherwise two partitions may become quorate",
 			"setting", "quorum_votes")
 	}
-	if c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes {
+	isRemoved := func(n Node) bool { return !slices.ContainsFunc(c.Nodes, func(m Node) bool { return m.ID == n.ID }) }
+	switch {
+	case absentMayBeQuorate && slices.ContainsFunc(old.Nodes, isRemoved):
+		e.warnOfSecondQuorum("nodelist")
+	case c.Quorum.ExpectedVotes != old.Quorum.ExpectedVotes:
 		e.warnIfAbsentNodesCountDifferently("expected_votes")
-	} else if c.Device.Key != old.Device.Key {
+	case c.Device.Key != old.Device.Key:
 		e.warnIfAbsentNodesCountDifferently("device")
 	}
 	return nil

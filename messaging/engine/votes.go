@@ -109,6 +109,7 @@ func (e *Engine) onSynced(s *cpg.Synced) {
 		}
 	}
 	e.arbitration.lease.View()
+	e.arbitration.stayed = slices.Clone(s.Members)
 	e.countedRing, e.countedSet = s.Ring, slices.Clone(s.Members)
 	e.handleQuorumActions(e.votes.Synced(s.Ring.Seq, s.Members, infos))
 	e.announce("notice", "QUORUM", "Members[%d]:%s", len(s.Members), idList(s.Members))
@@ -213,9 +214,13 @@ func (e *Engine) handleOperation(s *cpg.Service) {
 // if any configured node is absent, because that node still uses the old setting.
 func (e *Engine) warnIfAbsentNodesCountDifferently(setting string) {
 	if len(e.cfg.Nodes) > 0 && !e.hasAllNodes(e.countedSet) {
-		e.cfg.Log.Warn("a quorum setting was changed while nodes are absent; those nodes may form a second quorate partition",
-			"setting", setting, "members", plainIDs(e.countedSet))
+		e.warnOfSecondQuorum(setting)
 	}
+}
+
+func (e *Engine) warnOfSecondQuorum(setting string) {
+	e.cfg.Log.Warn("a quorum setting was changed while nodes are absent; those nodes may form a second quorate partition",
+		"setting", setting, "members", plainIDs(e.countedSet))
 }
 
 // publishView sends the current view to the watchers and to cmap. The view describes the last

@@ -28,9 +28,11 @@ type voteState struct {
 	window  int // generation of the last_man_standing timer
 
 	tokens  uint64
-	lost    bool          // some members disappeared without a clean leave
-	after   time.Duration // earliest time to act on the new ring
-	holding bool          // the sync message is being held back
+	lost    bool               // some members disappeared without a clean leave
+	after   time.Duration      // earliest time to act on the new ring
+	stayed  []messaging.NodeID // members of the last view that have been in every ring since
+	settled uint64             // value of tokens from which the new ring may extend the lease
+	holding bool               // the sync message is being held back
 
 	// State used by the checker.
 	ring        messaging.RingID // ring of the last view
@@ -132,6 +134,9 @@ func (b *voteState) renewLease() {
 	if n := b.n.core.Stats().TokensReceived; n != b.tokens {
 		b.tokens = n
 		b.lease.Token(b.n.host.Now())
+		if b.ring != b.n.ring && b.tokens >= b.settled && b.core.KeepsQuorum(b.stayed) {
+			b.lease.Extend(b.n.host.Now())
+		}
 	}
 }
 
@@ -147,7 +152,10 @@ func (b *voteState) onTransitionalConfig(a *totem.ConfChange) {
 // its sync message.
 func (b *voteState) onRegularConfig(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
-	b.lost = false
+	b.lost, b.settled = false, b.tokens+quorum.SettledTokens
+	b.stayed = slices.DeleteFunc(b.stayed, func(id messaging.NodeID) bool {
+		return !slices.Contains(a.Members, id) || slices.Contains(a.Joined, id)
+	})
 	if b.core.Hopeless(a.Members) || len(a.Members) == len(b.n.c.nodes) {
 		b.after = 0
 	}
@@ -203,6 +211,7 @@ func (b *voteState) onSynced(a *cpg.Synced) {
 	}
 	b.device.denied = false
 	b.lease.View()
+	b.stayed = slices.Clone(a.Members)
 	b.ring, b.members, b.ops, b.moving = a.Ring, a.Members, 0, false
 	as := b.core.Synced(a.Ring.Seq, a.Members, infos)
 	if b.n.c.trace != nil {
