@@ -4,8 +4,10 @@
 package local
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/crmd/internal/selfstop"
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -25,8 +27,7 @@ const (
 )
 
 // findExemptions determines which resources keep running when this node stops its resources
-// without a DC. It reads the configuration as the scheduler does. A resource that is no longer
-// configured is stopped.
+// without a DC. It reads the configuration as the scheduler does.
 func (l *Node) findExemptions() {
 	l.exemptions = map[string]exemption{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
@@ -39,17 +40,43 @@ func (l *Node) findExemptions() {
 	for _, r := range l.possiblyActive() {
 		names = append(names, r.ID)
 	}
+	hasOrphans := false
 	for _, id := range names {
 		base, _, _ := strings.Cut(id, ":")
 		conf := c.FindResource(base, status.MatchBasename)
 		switch {
-		case conf == nil:
-		case maintenance || !conf.Is(status.Managed):
+		case maintenance || conf != nil && !conf.Is(status.Managed):
 			l.exemptions[id] = exemptUnmanaged
+		case conf == nil:
+			hasOrphans = true
 		case conf.Is(status.FenceDevice) || !conf.Any(status.NeedsQuorum|status.NeedsFencing|status.NeedsUnfencing):
 			l.exemptions[id] = exemptUntilShutdown
 		}
 	}
+	if hasOrphans {
+		l.exemptOrphans()
+	}
+}
+
+// exemptOrphans exempts the deleted resources that the scheduler would leave running.
+func (l *Node) exemptOrphans() {
+	host := selfstop.Node{UUID: l.uuid, Name: l.name}
+	for _, r := range l.possiblyActive() {
+		host.Active = append(host.Active, selfstop.Resource{ID: r.ID, Agent: r.Agent})
+	}
+	for _, id := range selfstop.UnmanagedOrphans(l.Root, host, l.Now.Wall) {
+		l.exemptions[id] = exemptUnmanaged
+	}
+}
+
+// findPrerequisites returns the operation keys of the actions that have to run although their resources need no quorum.
+// Such a resource must not outlive another one that it depends on.
+func (l *Node) findPrerequisites(host selfstop.Node) map[string]bool {
+	needsNoQuorum := func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUntilShutdown && !l.mustStop(r.ID) }
+	if !slices.ContainsFunc(host.Active, needsNoQuorum) {
+		return nil
+	}
+	return selfstop.Prerequisites(l.Root, host, l.mustStop, l.Now.Wall)
 }
 
 // mustStop reports whether this node must stop the given active resource when it stops its

@@ -22,6 +22,8 @@ type Node struct {
 	strays  []string           // resources that may be active although the snapshot had no result for them
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
+	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
+
 	early         []deferredRun
 	delayed       []delayedRun
 	cutOffTargets map[string]string // the targets that devices are cutting off, by device run
@@ -72,6 +74,7 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
 	l.strays = snap.Strays
 	l.onSnapshot(snap)
+	l.dropUntrackedSoon()
 	for _, r := range l.history.Resources() {
 		l.ensureAttached(r.ID)
 	}
@@ -105,6 +108,7 @@ func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	if then != nil {
 		then(v, err)
 	}
+	l.dropUntrackedSoon() // The write may have erased the history of a resource.
 }
 
 // CIBReplaced schedules a comparison of this node's history with the new CIB, because the new CIB
@@ -121,6 +125,7 @@ func (l *Node) Configured() {
 	l.scheduleDeviceChecks()
 	l.configureSBD()
 	l.noteMigratableResources()
+	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
 		// The previous controller may have been killed with the watchdog armed. Its lease says so, unless it ran an
@@ -179,6 +184,9 @@ func (l *Node) Timer(name string) {
 		l.drainTick()
 	case timerAnnounce:
 		l.announceNotJoined()
+	case timerUntracked:
+		l.untrackedTimerSet = false
+		l.dropUntracked()
 	case timerCompare:
 		l.pushHistory()
 		l.compareRemotes()

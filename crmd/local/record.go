@@ -87,6 +87,9 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment
 			l.ack(res.Op.UserData, "the operation was canceled", cib.Version{})
 		}
+		if l.afterRecord != nil && res.Op.Interval == 0 {
+			l.afterRecord(res)
+		}
 		return
 	}
 	if a := l.agent(res.Op.Agent); a.asked && a.meta == nil && len(a.held) < maxHeld {

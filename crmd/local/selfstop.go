@@ -32,7 +32,10 @@ type selfStop struct {
 	failedGuests map[string]bool         // guest nodes in which a stop failed
 	held         map[string]bool         // resources whose stop the scheduler has blocked; only a graph may stop them
 	notDemoted   map[placedResource]bool // instances whose demotion failed
-	outdated     bool                    // a stop or demotion has failed since the graph was computed
+	outdated     bool                    // a stop or demotion has failed or was canceled since the graph was computed
+	// The prerequisites map has the operation keys of the actions that other stops must wait for. These actions run
+	// even if their resources need no quorum.
+	prerequisites map[string]bool
 }
 
 // A placedResource is a resource on this node or on one of its guests.
@@ -52,6 +55,7 @@ func (r runningStep) deadline() time.Duration { return max(r.until, r.machine.re
 
 // stopAll begins to stop this node's resources.
 func (l *Node) stopAll() {
+	l.dropUntracked()
 	l.findExemptions()
 	s := &l.selfStop
 	s.tried = map[string]bool{}
@@ -163,7 +167,7 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 	switch {
 	case a.OnNode != l.name:
 		m = l.guestToStop(a.OnNode)
-	case !l.mustStop(id):
+	case !l.mustStop(id) && (l.exemptions[id] == exemptUnmanaged || !l.selfStop.prerequisites[a.OperationKey]):
 		return nil
 	case slices.Contains(l.unprobedResources(), id):
 		return m
@@ -181,6 +185,8 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 // stopRemaining stops the most recently started resource among those that the graph did not stop. It returns true if
 // some active resource cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
+	l.findExemptions() // A probe may have found another resource since the stops began.
+
 	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // this method cannot stop an unprobed resource
 	var last *history.Resource
 	newest := -1
@@ -235,6 +241,11 @@ func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
 	for _, other := range l.unfinishedOps {
 		wait += other.StartDelay + other.Timeout
 	}
+	for _, other := range l.accepted {
+		if other.Action == "notify" { // Notifications are not among the unfinished operations.
+			wait += other.StartDelay + other.Timeout
+		}
+	}
 	return l.Now.Mono + wait
 }
 
@@ -261,11 +272,19 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 }
 
 // continueSelfStop starts the next stops if the node is stopping its resources without a DC. It is
-// called after each operation result is recorded.
+// called after each operation result is recorded, and after a one-shot operation was canceled.
 func (l *Node) continueSelfStop(res lrmd.Result) {
 	s := &l.selfStop
-	_, own := s.running[res.Op.UserData]
-	if own {
+	r, own := s.running[res.Op.UserData]
+	switch {
+	case own && res.Status == lrmd.StatusCancelled && r.action != "notify":
+		// The operation did not run, because a refresh has canceled it. The next graph contains it again.
+		delete(s.running, res.Op.UserData)
+		s.outdated = true
+		if r.machine == l.machine {
+			delete(s.tried, r.resource)
+		}
+	case own:
 		l.endStep(res.Op.UserData, !history.Failed(res, 0))
 	}
 	if l.stoppingAfterQuorumLoss && l.Quorum.Quorate {

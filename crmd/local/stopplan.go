@@ -37,7 +37,7 @@ func (l *Node) planStops() {
 			"error", err.Error())
 		return
 	}
-	s.waiting = g.Synapses
+	s.waiting, s.prerequisites = g.Synapses, l.findPrerequisites(host)
 	for _, synapse := range g.Synapses {
 		for _, a := range synapse.Actions {
 			s.open[a.ID] = true

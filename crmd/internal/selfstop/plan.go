@@ -39,28 +39,38 @@ type Node struct {
 }
 
 // The optionOverrides variable lists the cluster options that make the scheduler stop everything
-// without waiting for fencing, quorum or probes.
+// without waiting for fencing or quorum.
 var optionOverrides = [][2]string{
 	{"stonith-enabled", "false"},
 	{"fencing-enabled", "false"},
 	{"no-quorum-policy", "ignore"},
-	{"enable-startup-probes", "false"},
 	{"shutdown-lock", "false"},
 }
 
 // Plan returns the transition that stops the resources on a node and in its guests. The CIB is not changed.
-func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph.Graph, err error) {
+func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (*graph.Graph, error) {
+	return schedule(buildStopInput(cib, host, guests), host, now)
+}
+
+func schedule(input *etree.Element, host Node, now time.Time) (g *graph.Graph, err error) {
 	defer func() {
 		// The node has to stop its resources even if the scheduler has a bug.
 		if cause := recover(); cause != nil {
 			g, err = nil, fmt.Errorf("the scheduler panicked while planning to stop the resources on %s: %v", host.Name, cause)
 		}
 	}()
-	res, err := sched.Schedule(sched.Input{CIB: buildInput(cib, host, guests), Now: now})
+	res, err := sched.Schedule(sched.Input{CIB: input, Now: now})
 	if err != nil {
 		return nil, fmt.Errorf("cannot plan how to stop the resources on %s: %w", host.Name, err)
 	}
 	return res.Graph, nil
+}
+
+// buildStopInput is like [buildInput], but turns off probes, because stops must not wait for them.
+func buildStopInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
+	root := buildInput(cib, host, guests)
+	overrideOption(document.Section(root, "crm_config"), "cluster_property_set", "enable-startup-probes", "false")
+	return root
 }
 
 // buildInput builds the scheduler's input. In this CIB, the node is the only

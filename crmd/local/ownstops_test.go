@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// withMeta sets a meta-attribute of the resource "app" in orderedConfig.
+func withMeta(config, name, value string) string {
+	const app = `<primitive id="app" template="dummy">`
+	return strings.Replace(config, app, app+`<meta_attributes id="m"><nvpair id="m1" name="`+name+`" value="`+value+`"/></meta_attributes>`, 1)
+}
+
+// The resource "app" needs no quorum, but "fs" and "log" do. Only the order with "fs" is mandatory.
+func TestQuorumLossKeepsTheOrderOfAResourceThatNeedsNoQuorum(t *testing.T) {
+	free := withMeta(orderedConfig, "requires", "nothing")
+	for name, tc := range map[string]struct {
+		config string
+		want   []string
+	}{
+		"mandatory": {free, []string{"stop app", "stop fs"}},
+		"optional":  {strings.Replace(free, `first="fs" then="app"`, `first="fs" then="app" kind="Optional"`, 1), []string{"stop fs"}},
+	} {
+		l := nodeRunning(t, tc.config, "fs", "app")
+		l.Now.Wall = time.Unix(1600000000, 0)
+		l.QuorumLost()
+		if _, got := runOperations(l, ""); !slices.Equal(got, tc.want) {
+			t.Errorf("%s: ran %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func TestUnmanagedResourceThatIsFoundDuringOwnStopsKeepsRunning(t *testing.T) {
+	l := nodeRunning(t, withMeta(orderedConfig, "is-managed", "false"), "log")
+	l.Now.Wall = time.Unix(1600000000, 0)
+	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)
+	probe := lrmd.Op{Resource: "app", Agent: stopOfFS.Agent, Action: "monitor", UserData: "1:1:7:5deba8b6-2436-43a6-9997-b1b9006f030f"}
+	l.invokeOp(probe)
+	l.Answered(takeRequests(l)[0].Token, 2, nil)
+	l.QuorumLost()
+	l.LRMResult(lrmd.Result{Op: probe, CallID: 2})
+	if _, got := runOperations(l, ""); !slices.Equal(got, []string{"stop log"}) {
+		t.Errorf("ran %q, want only the stop of log", got)
+	}
+}
+
+// A refresh cancels the operations of a resource that are still queued in the executor.
+func TestOwnStopIsRepeatedIfARefreshCancelsIt(t *testing.T) {
+	l := nodeRunning(t, orderedConfig, "fs", "app")
+	l.Now.Wall = time.Unix(1600000000, 0)
+	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)
+	l.QuorumLost()
+	stop := takeRequests(l)[0]
+	l.Answered(stop.Token, 3, nil)
+	l.eraseHistory("app", func(cib.Version, error) {})
+	forget := l.Take()[0].(step.ForgetRsc)
+	l.LRMResult(lrmd.Result{Op: stop.Op, CallID: 3, Status: lrmd.StatusCancelled})
+	l.Answered(forget.Token, 0, nil)
+	if _, got := runOperations(l, ""); !slices.Equal(got, []string{"stop app", "stop fs"}) {
+		t.Errorf("ran %q after the cancellation, want the stops of app and fs", got)
+	}
+}
+
+// The stop has to wait in the executor until a notification from the former DC has ended.
+func TestOwnStopMayWaitForANotification(t *testing.T) {
+	l := nodeRunning(t, orderedConfig, "app")
+	l.Now.Wall, l.ready = time.Unix(1600000000, 0), true
+	notify := stopOfFS
+	notify.Resource, notify.Action, notify.Timeout = "app", "notify", time.Minute
+	l.invokeOp(notify)
+	l.Answered(takeRequests(l)[0].Token, 2, nil)
+	l.Shutdown(7)
+	l.Timer(timerAlone)
+	l.Now.Mono += 50 * time.Second
+	if l.Timer(timerAlone); l.Left() {
+		t.Error("the node gave up its shutdown before the stop had begun")
+	}
+}
