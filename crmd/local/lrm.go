@@ -100,6 +100,12 @@ func (l *machine) dropVanished(op lrmd.Op) {
 // onExecutorRestart replaces the history with the snapshot of the new executor. An unfinished
 // operation counts as lost if the new executor does not know it.
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
+	// An executor that has lost its journal counts its calls from 1 again. The results that this controller makes up
+	// must follow the new count, or they would look newer than all later operations.
+	l.calls = 0
+	for _, r := range snap.Results {
+		l.calls = max(l.calls, r.CallID)
+	}
 	kept, lost := l.splitLostResults(snap)
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {

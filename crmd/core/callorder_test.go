@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd/queue"
+)
+
+// An executor that has lost its journal counts its calls from 1 again. A result that the controller makes up must not
+// look newer than the operations that follow it.
+func TestMadeUpFailureIsRecoveredAfterTheJournalWasLost(t *testing.T) {
+	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
+	n := c.nodes[2]
+	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.
+	n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	c.runFor(30 * time.Second)
+	n.lrm.begin(queue.Saved{})
+	n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	c.runFor(30 * time.Second)
+	n.handleEvent(step.Fail{Token: 1 << 40, Resource: "r0", Node: n.name})
+	c.runFor(time.Minute)
+	c.setClusterOption("batch-limit", "20") // Any change makes the scheduler read the history again.
+	c.runFor(time.Minute)
+	if stops := c.countLogged("executing - rsc:r0 action:stop"); stops != 1 || !c.allRunning() {
+		c.fatalf("r0 was stopped %d times, and runs on %q", stops, c.runningOn("r0"))
+	}
+	c.checkMonitors()
+}
