@@ -9,6 +9,31 @@ import (
 	"time"
 )
 
+// withUnusableR0 returns a cluster in which the agent of r0 answers every probe and stop on node3 with the given exit
+// code. That node runs nothing.
+func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
+	t.Helper()
+	c := newCluster(t, 2, 3, preferNode(config, "node1", all...))
+	c.failures["r0 monitor node3"], c.failures["r0 stop node3"] = exitCode, exitCode
+	c.bootAndSettle().runFor(30 * time.Second)
+	return c
+}
+
+// The scheduler reads both "invalid parameter" and "not installed" as "stopped". So must the node.
+func TestResourceThatCannotRunOnANodeDoesNotDisturbItsShutdown(t *testing.T) {
+	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
+		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
+		t.Run(name+"/device", func(t *testing.T) { withUnusableR0(t, fencedConfig(), exitCode).stopNodesInTurn() })
+		t.Run(name+"/without a DC", func(t *testing.T) {
+			c := withUnusableR0(t, fencedConfig(), exitCode)
+			c.shutDownWithoutDC(c.nodes[2])
+			if c.countLogged("exiting without completing the shutdown") > 0 {
+				c.fatalf("the idle node gave up its shutdown")
+			}
+		})
+	}
+}
+
 // An administrator gets rid of a probe failure by turning off the probes on that node and cleaning up.
 func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 	for _, restart := range []string{"none", "controller"} {

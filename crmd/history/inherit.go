@@ -83,8 +83,7 @@ func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) b
 // isInconclusive reports whether a probe has ended without showing whether the resource is running, promoted or
 // stopped.
 func isInconclusive(probe lrmd.Result) bool {
-	stopped := []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled, outcome.InvalidParam}
-	return probe.Status != lrmd.StatusPending && !probe.ShowsActive() && !slices.Contains(stopped, probe.ExitCode)
+	return probe.Status != lrmd.StatusPending && !probe.ShowsActive() && !slices.Contains(stoppedExitCodes, probe.ExitCode)
 }
 
 // WouldInherit reports whether merging a record into the stored one would leave stale attributes that change its

@@ -128,7 +128,7 @@ func Runs(last *etree.Element) bool {
 }
 
 // showsNotRunning reports whether the resource counts as stopped according to the record of a probe. It does if the
-// agent reported "not running", if the agent is not installed, or if the probe is still pending.
+// agent reported one of [stoppedExitCodes], if the agent is not installed, or if the probe is still pending.
 func showsNotRunning(probe *etree.Element) bool {
 	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
 	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
@@ -136,10 +136,13 @@ func showsNotRunning(probe *etree.Element) bool {
 	case outcome.Pending, outcome.NoAgent:
 		return true
 	case outcome.Done:
-		return outcome.ExitCode(rc) == outcome.NotRunning || outcome.ExitCode(rc) == outcome.NotInstalled
+		return slices.Contains(stoppedExitCodes, outcome.ExitCode(rc))
 	}
 	return false
 }
+
+// stoppedExitCodes lists the exit codes of a probe that the scheduler reads as "stopped". It plans no stop after them.
+var stoppedExitCodes = []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled, outcome.InvalidParam}
 
 // A Node is the operation history of this node.
 type Node struct {
