@@ -164,18 +164,19 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.guardedPatchset(root, next), lost, nil
 }
 
-// guardedPatchset returns a patchset that turns the first document into the second. Applying the
-// patchset fails once this commit has been confirmed or rolled back.
+// guardedPatchset returns a patchset that turns the first document into the second. The CIB refuses it
+// after any other change of the configuration, because it could overwrite that change. The caller must
+// then compute it again.
 //
-// The patchset's first step moves the seal (see the package comment) to its current
-// position. That step changes nothing, but fails if the seal is gone. A version check is
-// not used, because it would also fail after any status change.
+// That check is skipped while an older release is in the cluster. The patchset's first step therefore
+// moves the seal (see the package comment) to its current position. That step changes nothing, but fails
+// once this commit has been confirmed or rolled back.
 func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
-	patch.WithoutVersions(diff)
 	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))
 	diff.InsertChildAt(0, document.New("change", "operation", "move",
 		"path", "/cib/configuration/acls/acl_role[@id='"+t.ID+"']", "position", strconv.Itoa(at)))
+	patch.IgnoreStatusVersion(diff, root)
 	return diff
 }
 

@@ -35,12 +35,22 @@ func Sync(ctx context.Context, store cib.Store, client string) error {
 }
 
 // ReadLatest returns the whole CIB, including every write that the cluster has acknowledged. See
-// [Sync].
+// [Sync]. The root element always has the version numbers, even if ACLs hide them from the user, because
+// a patchset needs them.
 func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
 	if err := Sync(ctx, store, client); err != nil {
 		return nil, err
 	}
-	return Read(ctx, store)
+	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery})
+	if err != nil {
+		return nil, err
+	}
+	root, err := document.Parse(res.Output)
+	if err != nil {
+		return nil, err
+	}
+	document.SetVersions(root, res.Version.AdminEpoch, res.Version.Epoch, res.Version.NumUpdates)
+	return root, nil
 }
 
 // Confirm sends an empty configuration change and waits for the cluster to acknowledge it. A command
@@ -64,7 +74,7 @@ const editTries = 20
 // that change. An error from the callback is returned unchanged.
 func Edit(ctx context.Context, store cib.Store, client string, edit func(root *etree.Element) error) error {
 	for try := 1; ; try++ {
-		root, err := readWithVersion(ctx, store, client)
+		root, err := ReadLatest(ctx, store, client)
 		if err != nil {
 			return err
 		}
@@ -82,24 +92,6 @@ func Edit(ctx context.Context, store cib.Store, client string, edit func(root *e
 			return err
 		}
 	}
-}
-
-// readWithVersion is like [ReadLatest], but always sets the version numbers on the root element. ACLs
-// may hide those attributes from the user, so it takes them from the query's result.
-func readWithVersion(ctx context.Context, store cib.Store, client string) (*etree.Element, error) {
-	if err := Sync(ctx, store, client); err != nil {
-		return nil, err
-	}
-	res, err := store.Do(ctx, cib.Request{Op: cib.OpQuery})
-	if err != nil {
-		return nil, err
-	}
-	root, err := document.Parse(res.Output)
-	if err != nil {
-		return nil, err
-	}
-	document.SetVersions(root, res.Version.AdminEpoch, res.Version.Epoch, res.Version.NumUpdates)
-	return root, nil
 }
 
 func emptyPatch() *etree.Element { return document.New("diff", "format", "2") }

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/exit"
 )
 
 const (
@@ -72,11 +73,26 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 		"or run `crm configure undo` to do so now", t.Epoch)
 }
 
-func confirmCommit(ctx context.Context, sh *shell, _ []string) error {
-	now, err := sh.loadLatestCIB(ctx)
-	if err != nil {
-		return err
+// withLatestCIB calls a function that computes a patchset from the latest CIB and sends it. It calls the function
+// again if the patchset is refused because another client has changed the configuration.
+func (sh *shell) withLatestCIB(ctx context.Context, send func(now *etree.Element) error) error {
+	for range commitTries {
+		now, err := sh.loadLatestCIB(ctx)
+		if err != nil {
+			return err
+		}
+		if err := send(now); exit.Of(err) != exit.Old {
+			return err
+		}
 	}
+	return errConcurrentChange
+}
+
+func confirmCommit(ctx context.Context, sh *shell, _ []string) error {
+	return sh.withLatestCIB(ctx, func(now *etree.Element) error { return sh.confirmPending(ctx, now) })
+}
+
+func (sh *shell) confirmPending(ctx context.Context, now *etree.Element) error {
 	diff, err := trial.Confirm(now)
 	if err != nil {
 		return errors.New("configure.confirm: no commit is waiting for confirmation; 'configure log' shows whether " +
@@ -102,7 +118,7 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 	_, pending := trial.Pending(now)
 	switch last := len(sh.undos) - 1; {
 	case pending && len(args) == 0:
-		err = sh.undoUnconfirmed(ctx, now)
+		err = sh.withLatestCIB(ctx, func(now *etree.Element) error { return sh.undoUnconfirmed(ctx, now) })
 	case last >= 0 && len(args) == 0:
 		if err = sh.revert(ctx, sh.undos[last]); err == nil {
 			sh.undos = sh.undos[:last]

@@ -50,6 +50,21 @@ func Permitted(ctx context.Context, store cib.Store, s *view.Scene, p *plan.Plan
 
 // Keep confirms the pending commit with the given ID, so that it is not rolled back.
 func Keep(ctx context.Context, store cib.Store, id string) error {
+	for range writeTries {
+		if err := confirm(ctx, store, id); !isOutdated(err) {
+			return err
+		}
+	}
+	return errors.New("The change was not confirmed, because the configuration keeps changing. Try again.")
+}
+
+// isOutdated reports whether the CIB has refused a patchset because it was computed from an earlier version.
+func isOutdated(err error) bool {
+	refusal, ok := errors.AsType[*cib.Error](err)
+	return ok && refusal.Code == cib.CodeOld
+}
+
+func confirm(ctx context.Context, store cib.Store, id string) error {
 	root, err := read(ctx, store, false)
 	if err != nil {
 		return err
@@ -69,7 +84,11 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	if err != nil {
 		return nil, err
 	}
-	return document.Parse(res.Output)
+	root, err := document.Parse(res.Output)
+	if err == nil { // ACLs may hide the version numbers, but a patchset needs them
+		document.SetVersions(root, res.Version.AdminEpoch, res.Version.Epoch, res.Version.NumUpdates)
+	}
+	return root, err
 }
 
 // sendWithRetry sends a CIB write, and retries as long as the outcome is unknown. The request ID
@@ -108,7 +127,7 @@ func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Elem
 	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
 	for range writeTries {
 		res, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
-		if refusal, ok := errors.AsType[*cib.Error](err); !ok || refusal.Code != cib.CodeOld {
+		if !isOutdated(err) {
 			return res.Version.Epoch, err
 		}
 		head, err := read(ctx, store, true)
