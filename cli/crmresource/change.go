@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/pengine/sched"
@@ -244,33 +245,51 @@ func (c *attributeUpdate) set(list []*status.Resource) error {
 	return nil
 }
 
-func (c *attributeUpdate) setOn(r *status.Resource) error {
-	k := c.k
-	e := k.configXML(r)
-	if e == nil {
-		return notFound("Resource '%s' not found", r.ID)
+// A pairPlace identifies the nvpair that an update of a resource's attribute writes.
+type pairPlace struct {
+	owner     *etree.Element // the resource's element
+	setID, id string
+	existing  *etree.Element // the nvpair, or nil if the update creates it
+}
+
+// placeOf chooses the nvpair for the attribute that is named on the command line.
+func (k *invocation) placeOf(r *status.Resource, tag string) (pairPlace, error) {
+	p := pairPlace{owner: k.configXML(r), setID: k.o.set, id: k.o.id}
+	if p.owner == nil {
+		return p, notFound("Resource '%s' not found", r.ID)
 	}
-	found := k.nvpairs(r, c.tag, k.o.arg)
+	found := k.nvpairs(r, tag, k.o.arg)
 	if k.o.set == "" && k.o.id == "" { // skip sets with rules, because a change there might have no effect
 		found = slices.DeleteFunc(found, func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 	}
 	if len(found) > 1 {
-		return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
+		return p, exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 	}
-	setID, id, made := k.o.set, k.o.id, ""
 	if len(found) == 1 {
-		setID, id = document.ID(found[0].Parent()), document.ID(found[0])
-	} else {
-		if setID == "" {
-			setID = attrs.HomeSet(k.root, e, c.tag, r.XMLID()+"-"+c.tag, false)
-		}
-		if id == "" {
-			id = attrs.UnusedID(k.root, setID+"-"+k.o.arg)
-		}
-		made = " set=" + setID
+		p.existing, p.setID, p.id = found[0], document.ID(found[0].Parent()), document.ID(found[0])
+		return p, nil
 	}
-	data := document.New(e.Tag, "id", r.XMLID())
-	set := document.Add(data, c.tag, "id", setID)
+	if p.setID == "" {
+		p.setID = attrs.HomeSet(k.root, p.owner, tag, r.XMLID()+"-"+tag, false)
+	}
+	if p.id == "" {
+		p.id = attrs.UnusedID(k.root, p.setID+"-"+k.o.arg)
+	}
+	return p, nil
+}
+
+func (c *attributeUpdate) setOn(r *status.Resource) error {
+	k := c.k
+	p, err := k.placeOf(r, c.tag)
+	if err != nil {
+		return err
+	}
+	id, made := p.id, ""
+	if p.existing == nil {
+		made = " set=" + p.setID
+	}
+	data := document.New(p.owner.Tag, "id", r.XMLID())
+	set := document.Add(data, c.tag, "id", p.setID)
 	document.Add(set, "nvpair", "id", id, "name", k.o.arg, "value", k.o.value)
 	if err := k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}); err != nil {
 		return err
@@ -303,7 +322,9 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: document.Path(nv)}); err != nil {
+			// The name is needed because an nvpair with an id-ref has no ID, so its path also matches its siblings.
+			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
+			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 				return err
 			}
 			k.printProgress("Deleted '%s' option: id=%s name=%s", r.XMLID(), document.ID(nv), k.o.arg)

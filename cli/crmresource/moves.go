@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/statusview"
 	"github.com/quorate/quorate/internal/iso8601"
@@ -192,17 +193,27 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 		if tell {
 			k.printProgress("Removing constraint: %s", document.ID(loc))
 		}
-		req := cib.Request{
-			Op:      cib.OpDelete,
-			Section: "constraints",
-			Data:    document.Compact(document.New("rsc_location", "id", document.ID(loc))),
-		}
-		if err := k.write(req); err != nil {
+		if err := k.write(cib.Request{Op: cib.OpDelete, XPath: pathIfUnchanged(loc)}); err != nil {
 			return err
 		}
 		k.removed = append(k.removed, document.ID(loc))
 	}
 	return nil
+}
+
+// pathIfUnchanged returns an XPath expression that selects a constraint of --move or --ban as long as it has its present
+// node and end. Those are the reasons for deleting it, and another client may reuse its ID for a new move or ban.
+func pathIfUnchanged(loc *etree.Element) string {
+	path := document.Path(loc)
+	if node := locationNode(loc); node != "" {
+		path += fmt.Sprintf("[@node=%[1]s or .//expression/@value=%[1]s]", xpath.Literal(node))
+	}
+	for e := range document.All(loc, "date_expression") {
+		if end := document.Get(e, "end"); end != "" {
+			path += "[.//date_expression/@end=" + xpath.Literal(end) + "]"
+		}
+	}
+	return path
 }
 
 // isCLIConstraint reports whether a location constraint was created by --move or --ban for the

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/pengine/status"
@@ -82,12 +83,17 @@ func (k *invocation) restart() error {
 // restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
 // previous target-role.
 func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
-	id, former := top.ID, top.Meta["target-role"]
+	id := top.ID
+	k.o.arg = "target-role"
+	role, err := k.placeOf(top, "meta_attributes")
+	if err != nil {
+		return err
+	}
 	stop := k.runUninterruptibly(func() error { return k.setRole(top, "Stopped") })
 	if stop == nil {
 		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
 	}
-	if err := errors.Join(stop, k.runUninterruptibly(func() error { return k.restoreRole(id, former) })); err != nil {
+	if err := errors.Join(stop, k.runUninterruptibly(func() error { return k.restoreRole(role) })); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
@@ -138,22 +144,18 @@ func (k *invocation) setRole(r *status.Resource, role string) error {
 	return k.setParameter()
 }
 
-func (k *invocation) restoreRole(id, role string) error {
-	if err := k.load(); err != nil {
+// restoreRole undoes the write of target-role=Stopped to the given nvpair. It leaves the nvpair alone if another
+// client has changed its value in the meantime.
+func (k *invocation) restoreRole(p pairPlace) error {
+	req := cib.Request{
+		Op:    cib.OpDelete,
+		XPath: "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(p.id) + "][@value='Stopped']",
+	}
+	if former := document.Get(p.existing, "value"); former != "" && !strings.EqualFold(former, "Stopped") {
+		req.Op, req.Data = cib.OpReplace, document.Compact(p.existing)
+	}
+	if err := k.write(req); exit.Of(err) != exit.NoSuch {
 		return err
-	}
-	r := k.find(id)
-	if r == nil {
-		return notFound("Resource '%s' not found", id)
-	}
-	if role != "" && !strings.EqualFold(role, "Stopped") {
-		return k.setRole(r, role)
-	}
-	k.r = r
-	for _, nv := range k.nvpairs(r, "meta_attributes", "target-role") {
-		if err := k.write(cib.Request{Op: cib.OpDelete, XPath: document.Path(nv)}); err != nil {
-			return err
-		}
 	}
 	return nil
 }

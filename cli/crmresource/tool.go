@@ -117,7 +117,7 @@ var verbs = map[string]verb{
 	"clear":                 {run: (*invocation).clear, needRsc: true, edits: true, rejectsInstance: true},
 	"delete":                {run: (*invocation).deleteResource, needRsc: true, edits: true, rejectsInstance: true},
 	"fail":                  {run: (*invocation).injectFailure, needRsc: true},
-	"restart":               {run: (*invocation).restart, needRsc: true, rejectsInstance: true},
+	"restart":               {run: (*invocation).restart, needRsc: true, edits: true, rejectsInstance: true},
 	"wait":                  {run: (*invocation).wait},
 	"validate":              {run: (*invocation).runAgentAction, needRsc: true, agent: true},
 	"force-check":           {run: (*invocation).runAgentAction, needRsc: true, agent: true},

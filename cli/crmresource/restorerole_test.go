@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crmresource
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/crmd"
+)
+
+// A failingController ends the wait for a stop. It first calls its function, which stands for what happens
+// during the wait.
+type failingController struct {
+	crmd.Controller
+	meanwhile func()
+}
+
+func (c failingController) Status(context.Context) (crmd.Status, error) {
+	c.meanwhile()
+	return crmd.Status{}, context.Canceled
+}
+
+// A restart must remove only its own target-role, and restore only the value that it replaced.
+func TestRestartKeepsTargetRoles(t *testing.T) {
+	const (
+		ruled = `<meta_attributes id="ruled"><rule id="nr" score="0"><date_expression id="ne" operation="gt" start="2100-01-01"/></rule>` +
+			`<nvpair id="np" name="target-role" value="Stopped"/></meta_attributes>`
+		started = `<meta_attributes id="m"><nvpair id="p" name="target-role" value="Started"/></meta_attributes>`
+	)
+	for name, tc := range map[string]struct{ sets, meanwhile, want string }{
+		"no value":                     {"", "", ""},
+		"a plain value":                {started, "", "Started"},
+		"a rule that stops it later":   {ruled, "", "Stopped"},
+		"a rule that starts it now":    {strings.NewReplacer("2100", "2000", "Stopped", "Started").Replace(ruled), "", "Started"},
+		"a value is set meanwhile":     {"", "Unpromoted", "Unpromoted"},
+		"a value is changed meanwhile": {started, "Unpromoted", "Unpromoted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newFixture(t)
+			text := strings.Replace(site, `description="text"/>`, ">"+tc.sets+"</primitive>", 1)
+			if err := os.WriteFile(b.path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			k := &invocation{o: new(options), ctx: t.Context(), io: &cli.IO{
+				Stdout: io.Discard, Stderr: io.Discard, Env: func(name string) string { return map[string]string{"CIB_file": b.path}[name] },
+			}}
+			if err := k.load(); err != nil {
+				t.Fatal(err)
+			}
+			err := k.restartAll(k.ctx, failingController{meanwhile: func() {
+				other := &invocation{o: new(options), ctx: k.ctx, io: k.io, store: k.store}
+				if tc.meanwhile == "" || other.load() != nil {
+					return
+				}
+				if err := other.setRole(other.find("db"), tc.meanwhile); err != nil {
+					t.Error(err)
+				}
+			}}, k.find("db"))
+			if !errors.Is(err, context.Canceled) {
+				t.Fatalf("the restart did not wait for the stop: %v", err)
+			}
+			var roles []string
+			for nv := range document.All(document.ByID(b.root(), "primitive", "db"), "nvpair") {
+				roles = append(roles, document.Get(nv, "value"))
+			}
+			if got := strings.Join(roles, " "); got != tc.want {
+				t.Errorf("the values of target-role are %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
+// A restart writes back the target-role that it has read, so it must not read an outdated CIB.
+func TestRestartWaitsForLatestCIB(t *testing.T) {
+	if !verbs["restart"].edits {
+		t.Error("--restart does not synchronize before it reads the CIB")
+	}
+}
