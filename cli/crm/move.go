@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/forecast"
 	"github.com/quorate/quorate/internal/iso8601"
@@ -46,13 +49,19 @@ func moveResource(verb string) handler {
 		if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
 			return err
 		}
+		var own []*etree.Element
+		if once {
+			if own, err = sh.constraintsOfMove(ctx, id, config.View(c.Root)); err != nil {
+				return err
+			}
+		}
 		if verb == "ban" {
 			sh.info("Ban constraint created for %s", id)
 		} else {
 			sh.info("Move constraint created for %s %s", id, where)
 		}
 		if once {
-			return sh.endMove(ctx, id, config.View(c.Root))
+			return sh.endMove(ctx, id, own)
 		}
 		sh.info("Use `crm resource clear %s` to remove this constraint", id)
 		return sh.waitIfRequested(ctx)
@@ -83,17 +92,33 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 	return node, lifetime, nil
 }
 
+// constraintsOfMove returns the constraints that a move has just written. It takes the configuration from before the
+// move.
+func (sh *shell) constraintsOfMove(ctx context.Context, id string, before *config.Config) ([]*etree.Element, error) {
+	root, err := sh.loadCIB(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var own []*etree.Element
+	for _, o := range config.View(root).Objects() {
+		if o.ID == "cli-prefer-"+id || strings.HasPrefix(o.ID, "cli-ban-"+id+"-on-") && !before.Taken(o.ID) {
+			own = append(own, o.Element)
+		}
+	}
+	return own, nil
+}
+
 // endMove implements the --once option of a move. It waits for the move to finish and then removes the
-// constraints that the move created. If resources would move again without the constraints, endMove
-// keeps them and returns an error.
-func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
+// given constraints, except those that someone else has changed in the meantime. If resources would move
+// again without the constraints, endMove keeps them and returns an error.
+func (sh *shell) endMove(ctx context.Context, id string, own []*etree.Element) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+
 			"%[1]s'", id)
 	}
 	err := sh.updateConfiguration(ctx, func(conf *config.Config) error {
-		for _, o := range conf.Objects() {
-			if o.ID == "cli-prefer-"+id || strings.HasPrefix(o.ID, "cli-ban-"+id+"-on-") && !before.Taken(o.ID) {
+		for _, written := range own {
+			if o, ok := conf.Find(document.ID(written)); ok && document.Equal(o.Element, written) {
 				if err := conf.Delete(o.ID); err != nil {
 					return err
 				}

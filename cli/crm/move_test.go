@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"bytes"
+	"io"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A triggerWriter calls a function when the shell prints a given text.
+type triggerWriter struct {
+	io.Writer
+	text    string
+	trigger func()
+}
+
+func (w triggerWriter) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(w.text)) {
+		w.trigger()
+	}
+	return w.Writer.Write(p)
+}
+
+// Another administrator adds or changes a constraint while the shell waits for the move.
+func TestMoveOnceRemovesOnlyItsOwnConstraints(t *testing.T) {
+	for _, tc := range []struct {
+		other []string
+		want  string
+	}{
+		{[]string{"status", "web"}, ""},
+		{[]string{"ban", "web", "alpha"}, "cli-ban-web-on-alpha"},
+		{[]string{"move", "web", "beta", "PT1H", "force"}, "cli-prefer-web"},
+	} {
+		d := newFixture(t)
+		d.runSecondShell("", "-F", "configure", "primitive", "web", "ocf:test:svc", "meta", "target-role=Stopped")
+		plain, triggered := *d.io, false
+		w := triggerWriter{&d.out, "Move constraint created", func() {
+			triggered = true
+			run(t.Context(), &plain, Options{Find: d.sh.find}, append([]string{"resource"}, tc.other...))
+		}}
+		d.io.Stdout, d.io.Stderr = w, w
+		d.runSecondShell("", "resource", "move", "web", "beta", "--once")
+		root, err := readDocument(d.io.Env("CIB_file"))
+		d.must(err)
+		got := ""
+		for location := range document.All(root, "rsc_location") {
+			got += document.ID(location)
+		}
+		if !triggered || got != tc.want {
+			t.Errorf("after %q the constraints are %q, want %q:\n%s", tc.other, got, tc.want, &d.out)
+		}
+	}
+}
