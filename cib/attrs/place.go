@@ -228,7 +228,7 @@ func firstFreeID(usual string, taken func(id string) bool) string {
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
 	setID, id := p.setID(), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {
-		id, setID = document.ID(found[0]), document.ID(in)
+		id, setID, p.Name = document.ID(found[0]), document.ID(in), document.Get(found[0], "name") // p may have only an ID
 	} else if p.Set == "" {
 		anySet := p.Scope == ScopeNodes || p.Scope == ScopeStatus || p.Scope == ScopeUtilization
 		setID = HomeSet(root, p.owner(root), p.setTag(), setID, anySet)

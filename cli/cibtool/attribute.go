@@ -351,6 +351,9 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 	if err != nil {
 		return err
 	}
+	if len(pairs) == 0 && f.name == "" && f.pattern == "" {
+		return exit.Errorf(exit.Usage, "crm_attribute: Error: no attribute has the ID %s; specify a name to create one", f.id)
+	}
 	places := []attrs.Place{place}
 	if f.pattern != "" {
 		if len(pairs) == 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/patchset"
 )
@@ -22,12 +23,12 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
 	}
-	if !onlyChangesNodeStates(diff) { // Sync fails if a disk is full, and changes to node states must still work then
-		if err := cibsource.Sync(ctx, store, "cibadmin"); err != nil {
-			return nil, err
-		}
+	var root *etree.Element
+	if onlyChangesNodeStates(diff) { // ReadLatest fails if a disk is full, and changes to node states must still work then
+		root, err = cibsource.Read(ctx, store)
+	} else {
+		root, err = cibsource.ReadLatest(ctx, store, "cibadmin")
 	}
-	root, err := cibsource.Read(ctx, store)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +43,27 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 		return nil, nil
 	case own == nil:
 		return nil, cibsource.Confirm(ctx, store, "cibadmin")
+	case document.Child(own, "version") == nil && !onlyChangesNodeStates(diff) && deletesMore(own, diff):
+		patch.IgnoreStatusVersion(own, root)
 	}
 	return document.Compact(own), nil
+}
+
+// deletesMore reports whether the converted patchset deletes an element that the original does not. It then recreates
+// that element from the copy that was read, which would undo a concurrent change.
+func deletesMore(converted, original *etree.Element) bool {
+	asked := map[string]bool{}
+	for change := range document.Children(original, "change") {
+		if document.Get(change, "operation") == "delete" {
+			asked[document.Get(change, "path")] = true
+		}
+	}
+	for change := range document.Children(converted, "change") {
+		if document.Get(change, "operation") == "delete" && !asked[document.Get(change, "path")] {
+			return true
+		}
+	}
+	return false
 }
 
 // onlyChangesNodeStates reports whether all changes in a patchset are to node_state elements of the

@@ -169,8 +169,11 @@ func (c *invocation) cleanup(ctx context.Context) error {
 		return exit.Silent(exit.InsufficientPriv)
 	}
 	// Send the deletion even if the local copy lacks the ticket, because that copy may be outdated.
-	data := document.Compact(document.New("ticket_state", "id", c.ticket))
-	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, Data: data}); err != nil {
+	path := "/cib/status/tickets/ticket_state[@id=" + xpath.Literal(c.ticket) + "]"
+	if !c.force { // another client may grant the ticket first
+		path += "[string(@granted)=" + xpath.Literal(document.Get(states[0], "granted")) + "]"
+	}
+	if err := c.write(ctx, "clean up ticket", cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 		return err
 	}
 	if len(c.storedStates()) > 0 {
