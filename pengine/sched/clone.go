@@ -115,7 +115,8 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 			return col.applyToPromotionPriority(dependent, primary)
 		}
 	}
-	if c.s.isInterleaved(col) {
+	// A mandatory anti-colocation has to ban the nodes of all instances, and not only the node of one partner.
+	if c.s.isInterleaved(col) && (col.score > -infinity || !c.s.c.IsRunByQuorate()) {
 		if k := findPairedInstance(dependent, primary, status.RoleUnknown, false, ""); k != nil {
 			return dependent.v.applyColocation(dependent, k, col, true)
 		}
