@@ -6,13 +6,14 @@ package sched
 import (
 	"slices"
 
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be
 // stopped, so the resources that must stop after it cannot be stopped either. Pacemaker enforces that
 // only for orderings between two primitives. In a Quorate cluster, the rule also covers groups, clones
-// and bundles.
+// and bundles, and resources on a node that is out of reach.
 
 // A heldRole names a primitive and a task (stop or demote) that must not run for it. The primitive thus
 // keeps its current role.
@@ -21,22 +22,22 @@ type heldRole struct {
 	task string
 }
 
-// roleHolds lists the stops and demotions that must not run. It maps each of them to the blocked
-// resource that is the reason.
+// roleHolds lists the stops and demotions that must not run. It maps each of them to the
+// impossible stop or demotion that is the reason.
 type roleHolds struct {
-	list    []heldRole
-	blocked map[heldRole]*rsc
+	list   []heldRole
+	causes map[heldRole]*action
 }
 
 // add records that a primitive must not be stopped or demoted, as given by task. It does nothing if the
 // primitive does not have the role that the task would end, or will lose it through fencing anyway.
-func (h *roleHolds) add(r *rsc, task string, blocked *rsc) {
+func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	held := heldRole{r, task}
-	if h.blocked[held] != nil || !r.hasLastingRole(task) {
+	if cause == nil || h.causes[held] != nil || !r.hasLastingRole(task) {
 		return
 	}
-	h.list, h.blocked[held] = append(h.list, held), blocked
-	h.add(r, taskStop, blocked)
+	h.list, h.causes[held] = append(h.list, held), cause
+	h.add(r, taskStop, cause)
 }
 
 // isAlreadyEnded reports whether the action is part of stopping a clone or bundle that has no active instance, or of
@@ -77,19 +78,11 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	if !s.c.IsRunByQuorate() {
 		return
 	}
-	h := roleHolds{blocked: map[heldRole]*rsc{}}
-	for _, top := range s.rscs {
-		for _, r := range top.primitives() {
-			if r.Is(status.Blocked) && !r.Is(status.Managed) {
-				h.add(r, taskDemote, r)
-				h.add(r, taskStop, r)
-			}
-		}
-	}
+	h := s.rolesThatCannotEnd()
 	if len(h.list) == 0 {
 		return
 	}
-	orders := s.ordersBetweenEndings()
+	orders := s.ordersAfterEndings()
 	// Repeat until nothing changes. Blocking a stop can block a start, and that can make further stops
 	// necessary.
 	for changed := true; changed; {
@@ -98,17 +91,58 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 			h.addPrerequisites(h.list[i], orders)
 		}
 		for _, held := range h.list {
-			changed = held.enforce(h.blocked[held]) || changed
-			changed = held.blockReplacements(h.blocked[held]) || changed
+			cause := h.causes[held]
+			changed = held.enforce(cause) || changed
+			changed = held.blockReplacements(cause) || changed
+			changed = held.blockSuccessors(cause, orders) || changed
 		}
 		s.settleCollectiveOrders()
 	}
 }
 
-// ordersBetweenEndings returns the mandatory orderings in which both sides are stops or demotions of
-// different resources. The map key is the side that runs first.
-func (s *scheduler) ordersBetweenEndings() map[heldRole][]heldRole {
-	ends := func(task string) bool { return task == taskStop || task == taskDemote }
+// rolesThatCannotEnd returns the roles of the primitives that are blocked or out of reach, or whose stop or demotion is
+// withheld.
+//
+// Primitives that are out of reach are omitted if the partition has to stop its resources for lack of quorum. Nearly
+// every clone then has such an instance, and its prerequisites would keep running while the other partition starts them.
+func (s *scheduler) rolesThatCannotEnd() *roleHolds {
+	h := &roleHolds{causes: map[heldRole]*action{}}
+	for _, top := range s.rscs {
+		for _, r := range top.primitives() {
+			if r.Is(status.Blocked) && !r.Is(status.Managed) {
+				stop := r.latestAction("", taskStop, nil)
+				h.add(r, taskDemote, stop)
+				h.add(r, taskStop, stop)
+			}
+		}
+	}
+	for _, a := range s.actions {
+		withheld := endsRole(a.task) && a.node != nil && s.withheld[a.placedKey()] != ""
+		if withheld || a.isOutOfReach() && !s.stopsForLackOfQuorum() {
+			h.add(a.rsc, a.task, a)
+		}
+	}
+	return h
+}
+
+// isOutOfReach reports whether the action is a required stop or demotion on a cluster node that has not joined, or that
+// is lost and cannot be fenced yet.
+func (a *action) isOutOfReach() bool {
+	n := a.node
+	return endsRole(a.task) && a.flags&(optional|runnable|pseudo) == 0 && n != nil && !n.Remote &&
+		(n.Pending || n.Unclean && a.s.c.Options.FencingEnabled) && a.rsc.isVariant(status.Primitive) && a.rsc.activeOn(n)
+}
+
+func (s *scheduler) stopsForLackOfQuorum() bool {
+	policy := s.c.Options.NoQuorum
+	return !s.c.Quorate && policy != status.NoQuorumIgnore && policy != status.NoQuorumFreeze
+}
+
+func endsRole(task string) bool { return task == taskStop || task == taskDemote }
+
+// ordersAfterEndings returns the mandatory orderings between different resources in which a stop or demotion runs
+// first. The map key is that stop or demotion.
+func (s *scheduler) ordersAfterEndings() map[heldRole][]heldRole {
 	orders := map[heldRole][]heldRole{}
 	for _, o := range s.orderings {
 		if !o.rel.is(relOrdered) || o.rel&relMandatory == 0 || o.first == nil || o.then == nil ||
@@ -117,7 +151,7 @@ func (s *scheduler) ordersBetweenEndings() map[heldRole][]heldRole {
 		}
 		first := heldRole{o.first, taskOf(o.firstAction, o.firstKey)}
 		then := heldRole{o.then, taskOf(o.thenAction, o.thenKey)}
-		if ends(first.task) && ends(then.task) {
+		if endsRole(first.task) {
 			orders[first] = append(orders[first], then)
 		}
 	}
@@ -127,17 +161,20 @@ func (s *scheduler) ordersBetweenEndings() map[heldRole][]heldRole {
 // addPrerequisites takes a stop or demotion that must not run, and adds the stops and demotions that
 // are ordered after it.
 func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRole) {
-	r, blocked := held.rsc, h.blocked[held]
+	r, cause := held.rsc, h.causes[held]
 	if g := r.parent; g.isVariant(status.Group) && g.Ordered {
 		for _, earlier := range g.children[:slices.Index(g.children, r)] {
-			h.add(earlier, held.task, blocked)
+			h.add(earlier, held.task, cause)
 		}
 	}
 	for x := r; x != nil; x = x.parent {
 		for _, then := range orders[heldRole{x, held.task}] {
+			if !endsRole(then.task) {
+				continue
+			}
 			for _, instance := range then.rsc.instancesNeededBy(r, then.task) {
 				for _, p := range instance.primitives() {
-					h.add(p, then.task, blocked)
+					h.add(p, then.task, cause)
 				}
 			}
 		}
@@ -181,10 +218,9 @@ func (r *rsc) sharesHostWith(other *rsc) bool {
 
 // enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there
 // were any.
-func (held heldRole) enforce(blocked *rsc) (changed bool) {
+func (held heldRole) enforce(cause *action) (changed bool) {
 	r := held.rsc
-	cause := blocked.latestAction("", taskStop, nil)
-	if r == blocked || cause == nil {
+	if r == cause.rsc {
 		return false
 	}
 	for _, a := range r.findTask(held.task, nil, false) {
@@ -202,9 +238,9 @@ func (held heldRole) enforce(blocked *rsc) (changed bool) {
 
 // blockReplacements handles an anonymous clone instance whose stop is blocked. It keeps the clone's other instances
 // from starting on the node where that instance is still active, and reports whether it has blocked any start.
-func (held heldRole) blockReplacements(blocked *rsc) (changed bool) {
-	r, cause := held.rsc, blocked.latestAction("", taskStop, nil)
-	if held.task != taskStop || cause == nil || !r.top().isAnonymousClone() {
+func (held heldRole) blockReplacements(cause *action) (changed bool) {
+	r := held.rsc
+	if held.task != taskStop || !r.top().isAnonymousClone() {
 		return false
 	}
 	for _, other := range r.top().primitives() {
@@ -215,6 +251,32 @@ func (held heldRole) blockReplacements(blocked *rsc) (changed bool) {
 			if a.is(runnable) {
 				a.block(cause)
 				changed = true
+			}
+		}
+	}
+	return changed
+}
+
+// blockSuccessors enforces orderings such as "stop A, then start B" for a stop or demotion that must not run. It reports
+// whether it has blocked any start or promotion. A prerequisite that was not going to lose its role blocks nothing.
+func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
+	r := held.rsc
+	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {
+		return false
+	}
+	for x := r; x != nil; x = x.parent {
+		for _, then := range orders[heldRole{x, held.task}] {
+			if then.task != taskStart && then.task != taskPromote {
+				continue
+			}
+			interleaved := x.Variant == status.Clone && then.rsc.Variant == status.Clone && value.True(then.rsc.Meta["interleave"])
+			for _, p := range then.rsc.primitives() {
+				for _, a := range p.findTask(then.task, nil, false) {
+					if a.isRequired() && (!interleaved || r.activeOn(a.node)) {
+						a.block(cause)
+						changed = true
+					}
+				}
 			}
 		}
 	}

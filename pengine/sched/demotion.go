@@ -14,27 +14,36 @@ import (
 // Pacemaker also orders B's demotion before A's stop, but runs the demotion only if a colocation
 // requires it.
 func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
-	clone := first.rsc
-	if clone.bundle != nil {
-		clone = clone.bundle.child
-	}
-	if !clone.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
+	if first.rsc == nil || then.rsc == nil || then.rsc.Top(true) == first.rsc.Top(true) || !s.c.IsRunByQuorate() {
 		return 0
 	}
-	if then.rsc == nil || then.rsc.Top(true) == clone.Top(true) || !s.c.IsRunByQuorate() {
+	if task := instanceTask(first); task != taskDemote && task != taskDemoted {
 		return 0
 	}
 	everywhere := then.removesRole()
+	return first.rsc.requireDemotions(then, func(instance *rsc) bool { return everywhere || then.restartsBelow(instance) })
+}
+
+// requireDemotions demotes the affected promoted instances of a clone or bundle, and promotes them again if that is
+// possible. It does nothing for other kinds of resource.
+func (r *rsc) requireDemotions(cause *action, isAffected func(instance *rsc) bool) changedActions {
+	clone := r
+	if r.bundle != nil {
+		clone = r.bundle.child
+	}
+	if !clone.isVariant(status.Clone) {
+		return 0
+	}
 	var ch changedActions
 	for _, instance := range clone.primitives() {
-		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) || !everywhere && !then.restartsBelow(instance) {
+		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) || !isAffected(instance) {
 			continue
 		}
 		for _, a := range append(instance.findTask(taskDemote, nil, false), instance.findTask(taskPromote, nil, false)...) {
 			if !a.is(optional) {
 				continue
 			}
-			a.clearFlagDueTo(optional, then)
+			a.clearFlagDueTo(optional, cause)
 			ch |= changedFirst
 			a.require()
 		}
@@ -149,6 +158,7 @@ func (s *scheduler) settleCollectiveOrders() {
 		for _, then := range s.actions {
 			s.updateCollectiveOrders(then)
 			then.restartBelowMinimum()
+			then.demoteBelowMinimum()
 			then.keepMemberRolesInOrder()
 			then.promoteAfterRestart()
 		}

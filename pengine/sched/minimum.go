@@ -18,6 +18,20 @@ func (a *action) restartBelowMinimum() {
 	}
 }
 
+// demoteBelowMinimum demotes the instances whose promotion depends on an ordering with clone-min or
+// require-all=false if too few prerequisites stay available, whether or not the prerequisites return. It does
+// nothing unless the receiver is the pseudo action of such an ordering.
+func (a *action) demoteBelowMinimum() {
+	if a.minRunnable == 0 || a.isFutile() || !a.fallsBelowMinimum() {
+		return
+	}
+	for _, out := range a.after {
+		if out.rel.is(relFirstImpliesThen) && out.action.task == taskPromote {
+			out.action.rsc.requireDemotions(a, func(*rsc) bool { return true })
+		}
+	}
+}
+
 // fallsBelowMinimum reports whether the transition leaves fewer prerequisites in their role than an
 // ordering requires. The receiver is the pseudo action of an ordering with clone-min or
 // require-all=false.

@@ -92,7 +92,7 @@ func orderRelation(kind orderKind, first string, sym symmetry) relation {
 			rel |= relUnrunnableFirstBlocks
 		}
 	case inverseOrder:
-		rel |= relThenImpliesFirst
+		rel |= relThenImpliesFirst | relThenDemotesFirst
 	}
 	return rel
 }
@@ -230,6 +230,12 @@ func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt
 	return true
 }
 
+// requiresAll reports whether all members of a set have to complete the task before the next set can proceed.
+func requiresAll(set *etree.Element, task string) bool {
+	all, given := boolAttr(set, "require-all")
+	return all || !given || task == taskStop || task == taskDemote
+}
+
 // orderSets orders one resource set before another.
 func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKind, sym symmetry) bool {
 	task1, task2 := document.Get(set1, "action"), document.Get(set2, "action")
@@ -242,15 +248,16 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 	if sym == inverseOrder {
 		task1, task2 = inverse[task1], inverse[task2]
 	}
-	all, given := boolAttr(set1, "require-all")
-	all = all || !given || task1 == taskStop || task1 == taskDemote
 	rel := orderRelation(kind, task1, sym)
+	if sym == inverseOrder && !requiresAll(set2, inverse[task2]) {
+		rel &^= relThenDemotesFirst // one prerequisite is enough, so [action.demoteBelowMinimum] decides
+	}
 	list1, ok1 := s.setMembers(set1)
 	list2, ok2 := s.setMembers(set2)
 	if !ok1 || !ok2 {
 		return false
 	}
-	if !all {
+	if !requiresAll(set1, task1) {
 		any := s.pseudoAction("one-or-more:" + document.ID(set1))
 		any.minRunnable = 1
 		for _, r := range list1 {

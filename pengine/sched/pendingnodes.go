@@ -31,6 +31,42 @@ func (s *scheduler) awaitDemotionsOnPendingNodes() {
 	}
 }
 
+// withholdForPendingNodes withholds the promotions and stops of the finished graph that would be unsafe if a resource
+// were running on a pending node where it cannot be probed yet. It reports whether there were any, in which case the
+// stages have to run again. Starts are already blocked by their ordering after the probe.
+func (s *scheduler) withholdForPendingNodes() bool {
+	before := len(s.withheld)
+	var needs requirements
+	for _, probe := range s.actions {
+		r, n := probe.rsc, probe.node
+		if r == nil || n == nil || !n.Pending || n.Unclean || !probe.isProbe() || !s.c.IsRunByQuorate() {
+			continue
+		}
+		warning := "resources that may be running on " + n.Name + " are blocked until that node has joined or is known to be down"
+		if r.top().Is(status.Promotable) && r.promotedInstances() < r.top().PromotedMax {
+			s.withhold(r.promotionsOfClone(), warning)
+		}
+		if !r.Is(status.Managed) || n.Maintenance || s.stopsForLackOfQuorum() {
+			continue // the prerequisites would also stop if the resource were known to be active
+		}
+		if needs == nil {
+			needs = s.startRequirements()
+		}
+		s.withhold(r.stopsOfPrerequisites(needs.of(r)), warning)
+	}
+	return len(s.withheld) > before
+}
+
+// promotedInstances returns the number of instances of a cloned primitive that are known to be promoted.
+func (r *rsc) promotedInstances() (count int) {
+	for _, p := range r.top().primitives() {
+		if p.XMLID() == r.XMLID() && p.Role == status.RolePromoted {
+			count++
+		}
+	}
+	return count
+}
+
 // dependsOnPendingNode reports whether a node is pending, or is connected through a node that is.
 func dependsOnPendingNode(n *node) bool {
 	if n != nil && n.Connection != nil {

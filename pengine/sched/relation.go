@@ -36,10 +36,12 @@ const (
 	relIfRequiredOnSameNode
 	relGuestAllowed
 	relThenCancelsFirst
+	relThenDemotesFirst // if the first action is a demotion, it is required when the prerequisite loses its role
 )
 
 // relMandatory contains the flags that distinguish mandatory orders from optional ones.
-const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFirstBlocks | relAsymmetric
+const relMandatory = relFirstImpliesThen | relThenImpliesFirst | relUnrunnableFirstBlocks | relAsymmetric |
+	relThenDemotesFirst
 
 func (r relation) is(o relation) bool { return r&o == o }
 
@@ -394,11 +396,13 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *orde
 	if in.rel.is(relThenImpliesFirst) {
 		if first.rsc != nil {
 			on(first.rsc, first.flagsBefore(then, ff), optional, relThenImpliesFirst)
-			ch |= s.demoteBeforeStop(first, then)
 		} else if !ff.is(optional) && first.is(runnable) {
 			first.clear(runnable)
 			ch |= changedFirst
 		}
+	}
+	if in.rel.is(relThenDemotesFirst) {
+		ch |= s.demoteBeforeStop(first, then)
 	}
 	if in.rel.is(relPromotedThenImpliesFirst) && then.rsc != nil {
 		on(then.rsc, ff&optional, optional, relPromotedThenImpliesFirst)

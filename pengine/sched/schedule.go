@@ -72,7 +72,7 @@ func Schedule(in Input) (*Result, error) {
 			noMigration = append(noMigration, impossible...)
 			continue
 		}
-		if !s.updateWithheldActions() {
+		if !s.updateWithheldActions() && !s.withholdForPendingNodes() {
 			s.warnAboutStalledActions()
 			return s.result(), nil
 		}

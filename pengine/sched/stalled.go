@@ -150,6 +150,9 @@ func (f causeFinder) causeOfOmission(a *action) string {
 			return cause
 		}
 	}
+	if b := a.blockedBy; b != nil && b.isOutOfReach() && a.rsc != nil && b.rsc.top() != a.rsc.top() {
+		return "the " + b.describe() + " cannot run"
+	}
 	return ""
 }
 
@@ -169,6 +172,8 @@ func (a *action) ownObstacle() (cause string, found bool) {
 		return r.PrintableID() + " is unmanaged", true
 	case n != nil && n.Unclean && a.s.c.Quorate && !a.s.isFencedInGraph(n):
 		return n.Name + " is unclean and cannot be fenced", true
+	case a.isOutOfReach() && n.Pending:
+		return n.Name + " has not joined the cluster", true
 	case a.task == taskStart && r.assigned == nil && r.hasFailedEverywhere():
 		return r.PrintableID() + " has failed and has no node left to run on", true
 	}

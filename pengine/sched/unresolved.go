@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file blocks actions that are unsafe because a probe or demotion on a remote or guest node cannot
-// run. Orderings alone do not block them, because an ordering after an unrunnable action is usually
+// This file blocks actions that are unsafe because a probe or demotion on a remote, guest or pending node
+// cannot run. Orderings alone do not block them, because an ordering after an unrunnable action is usually
 // ignored. Whether the probe or demotion can run is known only once the graph is finished. The finished
 // graph is therefore checked, and the scheduler runs again without the unsafe actions.
 //
@@ -72,10 +72,15 @@ func (s *scheduler) updateWithheldActions() bool {
 	return len(s.withheld) > before
 }
 
+// withhold keeps actions out of the next round's graph. If one of them would have ended a promoted role, no other
+// instance of that clone is promoted.
 func (s *scheduler) withhold(actions []*action, warning string) {
 	for _, a := range actions {
 		if a.is(inGraph) && !a.is(pseudo) && !a.is(optional) {
 			s.withheld[a.placedKey()] = warning
+			if a.task == taskDemote || a.replacesDemotion() {
+				s.withhold(a.rsc.promotionsOfClone(), warning)
+			}
 		}
 	}
 }
