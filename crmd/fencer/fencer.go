@@ -112,6 +112,11 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 				"because agent %s requires it", d.ID, target, d.Agent),
 		}
 	}
+	if action == "on" && info.OnAutomatic && !info.OnTarget && !d.Unfences {
+		// The controller has taken the device for a power switch, so this action may be the end of a reboot.
+		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
+			"add meta provides=unfencing", d.ID, target, d.Agent)
+	}
 	if f.Clock.Now() >= deadline {
 		return nil, &fencing.Failure{
 			Cause: fencing.TimedOut,
