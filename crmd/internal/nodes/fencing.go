@@ -109,12 +109,20 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	switch {
 	case !r.Is(Unconfirmed):
 	case in == ControllerDied && r.report.CutsOff:
-		r.Apply(cutOffConfirmed, now)
+		r.confirmReport(cutOffConfirmed, now)
 	case in == ControllerExited && !r.report.CutsOff:
 		r.report.exited = true
 	case in != ControllerDied && (r.report.CutsOff || now < r.report.LeaveBy && !r.report.exited):
-		r.Apply(fenceConfirmed, now)
+		r.confirmReport(fenceConfirmed, now)
 	}
+}
+
+// confirmReport confirms an earlier fencing report. An unverified record stays unverified, because the node may have
+// rejoined another partition since the report, and may have been lost from there.
+func (r *Record) confirmReport(in Input, now time.Duration) {
+	unverified, outdated := r.isUnverified, r.isOutdated
+	r.Apply(in, now)
+	r.isUnverified, r.isOutdated = unverified, outdated
 }
 
 // AwaitsIdle reports whether the confirmation of the node's fencing waits only for the CIB to show that no resource

@@ -64,7 +64,7 @@ func (r *Record) trustsDownEntry(e Entry) bool {
 // Idle records that the node's history shows no active resource.
 func (r *Record) Idle(now time.Duration) {
 	if r.AwaitsIdle() {
-		r.Apply(fenceConfirmed, now)
+		r.confirmReport(fenceConfirmed, now)
 	}
 	r.Apply(resourcesStopped, now)
 }

@@ -184,7 +184,7 @@ func (r *Record) transition(in Input) {
 	}
 	r.state = to
 	switch in {
-	case RingEntered, RingLeft, GroupLost, resourcesStopped, cutOffAssumed:
+	case RingEntered, RingLeft, ControllerUnreachable, GroupLost, resourcesStopped, cutOffAssumed:
 		// These inputs do not prove that the record is up to date, so an unverified record stays
 		// unverified.
 	default:
