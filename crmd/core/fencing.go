@@ -29,6 +29,7 @@ func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wi
 			ID: r.ID, Op: r.Op, Node: v.Peers.Get(r.To).Name, Device: r.Device, Target: r.Target, Action: r.Action,
 			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent, IfUnusable: r.IfUnusable,
 			IfNoQuorum: r.IfNoQuorum, Lag: v.Now.Mono - v.Started - c.votedAfter,
+			Outsider: !v.HasCurrentQuorum() || !c.node.Joined(),
 		})
 	case m.FenceRan != nil:
 		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID,
@@ -42,9 +43,10 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 }
 
 // onFenceEvent records the new state of a fencing operation. It runs on every node.
-func (c *Core) onFenceEvent(e fencing.Event) {
+func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	v := c.view
 	e = v.VetFencing(e) // The result may be stale if this node was away while it was in transit.
+	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	// If this node is the target, it may have recorded the operation as failed while it was isolated. It must still
 	// react if the device then reports success.

@@ -55,8 +55,11 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
 		v.RingSince = v.Now.Mono
-		if v.Quorum.Quorate && !c.keptQuorum(cc.Left) {
+		switch {
+		case v.Quorum.Quorate && !c.keptQuorum(cc.Left):
 			c.noteMissedQuorum()
+		case !v.Quorum.Quorate && len(cc.Joined) > 0:
+			v.Fences.NoteMissedQuorum() // A device may answer before the quorum view of the merged ring arrives.
 		}
 	}
 	c.node.NoteReturningMembers(cc)

@@ -35,7 +35,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	case m.FenceEvent != nil:
 		// Only the current DC may begin a fencing operation, because a former DC would never finish the operation.
 		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending {
-			c.onFenceEvent(fencing.Event(*m.FenceEvent))
+			c.onFenceEvent(from, fencing.Event(*m.FenceEvent))
 		}
 	case m.FenceHistory != nil:
 		c.onFenceHistory(from, m.FenceHistory)

@@ -157,7 +157,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	f.startFencing(fencing.Request{
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
-		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a),
+		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a), Epoch: f.Fences.Epoch(),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
 		// The request is dropped if its condition ceases to hold. If there is another reason to fence the node, the
 		// next plan requests the fencing again.

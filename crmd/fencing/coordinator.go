@@ -36,6 +36,9 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
+	// Epoch is the value of [Log.Epoch] when the request was found to be safe, or 0 for the value at which its
+	// operation begins. The cluster's own unfencing starts no device in a later epoch.
+	Epoch int
 
 	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. A fencing level that
 	// has begun is completed for a dropped request, but no new level is started.
@@ -104,7 +107,7 @@ type Coordinator struct {
 // Coordinator returns a coordinator for a new DC. The coordinator reads the log, which the controller must keep
 // updating. The function newID returns unique IDs for runs.
 func (l *Log) Coordinator(newID func() string) *Coordinator {
-	l.inTransit = nil
+	l.inTransit, l.announcing = nil, nil
 	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]inheritedOp{}, newID: newID}
 }
 
@@ -136,12 +139,13 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	if c.log.isInTransit(req.ID) {
 		return out
 	}
+	pending := eventOf(req, StatePending)
+	c.log.announcing = append(c.log.announcing, pending)
+	m.event(pending)
 	if o := c.findEquivalent(m, req); o != nil {
 		o.joined = append(o.joined, req)
-		m.event(eventOf(req, StatePending))
 		return out
 	}
-	m.event(eventOf(req, StatePending))
 	if e, ok := c.recentSuccess(req); ok {
 		m.event(e)
 		return out
@@ -166,6 +170,7 @@ func Refuse(req Request, why string, wall time.Time) Output {
 
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	c.begun++
+	req.Epoch = cmp.Or(req.Epoch, c.log.epoch)
 	o := newOp(c.begun, req, levels, m.runners)
 	o.began, o.bootIDSetAt = m.now, m.now
 	c.ops[req.ID] = o

@@ -59,6 +59,8 @@ type Attempt struct {
 	IfNoQuorum                   bool // see [Run]
 	// Lag is an upper bound on how long the DC's message about this run waited before this node read it.
 	Lag time.Duration
+	// Outsider is set if this node was not a member of a partition with quorum when it read that message.
+	Outsider bool
 }
 
 // An Answer is the result of an [Attempt].
@@ -121,6 +123,8 @@ type Log struct {
 
 	// inTransit holds the results that this node's coordinator has sent and the group has not delivered yet.
 	inTransit []Event
+	// announcing is like inTransit, but holds the announcements of new operations.
+	announcing []Event
 	// own holds this node's runs, and reported holds the runs that the members have listed in their votes.
 	own, reported []reportedRun
 	// openRuns holds the device runs whose agents may still be running.
@@ -131,13 +135,15 @@ type Log struct {
 	confirmed []string
 	// beforeShutdown holds the IDs of the pending operations that were announced before their target shut down.
 	beforeShutdown map[string]bool
-	// lastPredatesGap stores the result of [Log.PredatesMissedQuorum] for each target's latest successful fencing.
-	lastPredatesGap map[string]bool
+	// firstRuns holds the first device run of each target's latest successful fencing.
+	firstRuns map[string]attempt
+	// epoch is returned by [Log.Epoch].
+	epoch int
 }
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}, lastPredatesGap: map[string]bool{}}
+	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}, firstRuns: map[string]attempt{}, epoch: 1}
 }
 
 // Began records the DC's command to a node to run a fence device.
@@ -173,8 +179,10 @@ func (l *Log) Ended(a Answer) {
 func (l *Log) Outdate(target string) {
 	l.dropConfirmations(target)
 	l.reported = withoutSuccesses(l.reported, target)
-	if target != "" {
-		l.own = withoutSuccesses(l.own, target) // With no target, own runs stay; the DC checks their boot IDs.
+	if target == "" {
+		l.epoch++ // Own runs stay, because the DC checks their boot IDs.
+	} else {
+		l.own = withoutSuccesses(l.own, target)
 	}
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
@@ -218,6 +226,7 @@ func (l *Log) attemptsOf(op string) []attempt {
 
 // Record stores the state of an operation as announced by the DC, and reports whether that state is new.
 func (l *Log) Record(now time.Duration, e Event) bool {
+	l.announcing = slices.DeleteFunc(l.announcing, func(sent Event) bool { return sent.ID == e.ID })
 	if e.State != StatePending {
 		l.inTransit = slices.DeleteFunc(l.inTransit, func(sent Event) bool { return sent.ID == e.ID })
 	}
@@ -377,6 +386,10 @@ func (l *Log) History(target string) []Event {
 	}
 	return list
 }
+
+// Announced is like [Log.History] for all nodes, but includes the operations whose announcement is still in transit.
+// The DC must send this list, because the members read it after those announcements; see [Log.Merge].
+func (l *Log) Announced() []Event { return slices.Concat(l.announcing, l.History("")) }
 
 // Clear deletes the finished operations against a target from the history.
 func (l *Log) Clear(target string) {

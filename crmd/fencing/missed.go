@@ -19,14 +19,26 @@ func (l *Log) NoteMissedQuorum() {
 // Call it for every result, in order, before passing the result to [Log.Record]. The order matters for a request that
 // joined another operation. Such a request has no device runs of its own, so the method repeats the answer that it gave
 // for that operation.
-func (l *Log) PredatesMissedQuorum(e Event) bool {
+func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predatesGap }
+
+// OrderedAsOutsider reports whether a successful fencing was ordered while this node was not a member of a partition
+// with quorum. Call it after [Log.PredatesMissedQuorum].
+func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
+
+// firstRunOf returns the first device run of a successful fencing, or the zero value if it is unknown.
+func (l *Log) firstRunOf(e Event) attempt {
 	if e.State != StateSuccess || e.Action == "on" {
-		return false
+		return attempt{}
 	}
-	target, tries := strings.ToLower(e.Target), l.attemptsOf(e.ID)
-	if len(tries) == 0 {
-		return e.Joined && l.lastPredatesGap[target]
+	target := strings.ToLower(e.Target)
+	if tries := l.attemptsOf(e.ID); len(tries) > 0 {
+		l.firstRuns[target] = tries[0]
+	} else if !e.Joined {
+		return attempt{}
 	}
-	l.lastPredatesGap[target] = tries[0].predatesGap
-	return tries[0].predatesGap
+	return l.firstRuns[target]
 }
+
+// Epoch returns a positive number that changes whenever another partition may have fenced nodes without this node's
+// knowledge. That is possible if members have joined, or if this node may have missed a quorum.
+func (l *Log) Epoch() int { return l.epoch }

@@ -170,9 +170,12 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 // the step may run.
 func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	l := o.levels[0]
+	unfences := o.req.Action == "on" && o.req.isFromCluster()
 	switch {
-	case o.superseded, o.req.Action == "on" && o.req.isFromCluster() && c.target(m, o.req.Target).Planned:
+	case o.superseded, unfences && c.target(m, o.req.Target).Planned:
 		return supersededWhy(o.req.Target)
+	case unfences && o.req.Epoch != c.log.epoch:
+		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
 	case (c.hasEscaped(m, o) || l.at == 0 && c.hasRebooted(m, o)) && !o.isClientPowerOff():

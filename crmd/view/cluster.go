@@ -247,7 +247,7 @@ func (c *Cluster) NodeState(uuid string) *etree.Element {
 // TellFencings sends this node's fencing history to all controllers.
 func (c *Cluster) TellFencings() {
 	c.Send(&wire.Message{FenceHistory: &wire.FenceHistory{
-		Events:      wireEvents(c.Fences.History("")),
+		Events:      wireEvents(c.Fences.Announced()),
 		Heard:       wireEvents(c.Fences.Heard()),
 		CutOff:      c.AwaitingUnfencing(),
 		ListsCutOff: true,

@@ -9,21 +9,17 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/messaging"
 )
 
 // VetFencing marks a successful fencing as withdrawn if the target may have rejoined the cluster unnoticed. That is
 // possible if other nodes may have had quorum without this node since the fencing was ordered. It also withdraws
 // an administrator's confirmation that has lapsed. Any other event is returned unchanged.
-//
-// A device's result is checked only if the cluster has a fence device that leaves its targets running, such as
-// storage fencing. The other nodes had to fence this node before they could start anything. Without such a device,
-// that fencing would have killed this controller.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if c.Fences.IsLapsed(e) {
 		return e.Lapsed()
 	}
-	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.canVerify(e) ||
-		!slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
+	if !c.Fences.PredatesMissedQuorum(e) || c.Root == nil || c.canVerify(e) || c.holdsDespiteMissedQuorum(e) {
 		return e
 	}
 	if n := c.Peers.ByName(e.Target); n != nil && c.HasCutOff(e) {
@@ -32,6 +28,36 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	e.State, e.Cause = fencing.StateFailed, string(fencing.Withdrawn)
 	e.Why = "the device succeeded, but " + e.Target + " may have rejoined another partition since then"
 	return e
+}
+
+// holdsDespiteMissedQuorum reports whether a successful fencing may be accepted although this node may have missed a
+// quorum since the order. That is never so with storage fencing, because another partition may have unfenced the target.
+//
+// Otherwise there are three cases. A wait for a watchdog starts again with each new ring. A partition that is known to
+// lack quorum recovers nothing, and distrusts its records when quorum returns. And if this node was a member at the
+// order, the other nodes had to fence it before they could start anything. That would have killed this controller,
+// unless they relied on its watchdog, which an idle node keeps feeding.
+func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
+	devices := c.Devices("")
+	switch {
+	case slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Unfences }):
+		return false
+	case c.IsWatchdog(e.Device), !c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq && !c.ignoresQuorum():
+		return true
+	}
+	return !c.Fences.OrderedAsOutsider(e) &&
+		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
+}
+
+// IsHearsay reports whether a device's success must not count as proof that an absent node is down. That is the case if
+// it comes from a node other than the DC, and this node has not seen the order. The DC of another partition may send
+// such a result after a merge, and the target may have rebooted and taken over resources since the device acted.
+func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
+	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.isPresent(e.Target) {
+		return false
+	}
+	_, seen := c.Fences.OrderedAt(e.ID)
+	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
 // canVerify reports whether this node can tell if a successful fencing still holds. If the target is present, its

@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// loseAgainAndReadmit isolates a hung host, and then lets an isolated DC rejoin the witness. It checks that the host is
+// fenced again. The simulation also fails the test if r0 starts while it still runs on the host.
+func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
+	c.t.Helper()
+	c.split(map[int]int{dc.i: 1, host.i: 2})
+	host.delayRingInput(time.Hour)
+	c.runFor(2 * time.Second)
+	before := c.fenced[host.name]
+	c.part = map[int]int{host.i: 2}
+	c.adoptCIB(dc, witness)
+	c.membership()
+	c.runFor(3 * time.Minute)
+	c.wantFencings(host.name, before+1)
+}
+
+// An idle node keeps feeding its watchdog, so an idle DC survives its watchdog fencing. While it is isolated and waits
+// for a slow power switch, the target reboots, takes over r0 and is lost again. The DC then regains quorum.
+func TestDCThatSurvivedWatchdogFencingDoesNotApplyOldFencing(t *testing.T) {
+	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
+	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
+	c.nodes[2].noWatchdog = true
+	for i := range c.nodes {
+		c.boot(i)
+		c.runFor(time.Second)
+	}
+	dc, witness, host := c.nodes[0], c.nodes[1], c.nodes[2]
+	c.awaitRecovery(time.Minute)
+	c.configure("resources", deviceParameter("pcmk_reboot_timeout", "120s"))
+	c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="node1" score="-INFINITY"/>`)
+	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="node1" score="1000"/>`)
+	c.prefer(host)
+
+	c.fenceAnswerDelay = 100 * time.Second
+	c.crash(host.i)
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[host.name] > 0 })
+	c.fenceAnswerDelay = 0
+	c.split(map[int]int{dc.i: 1})
+	c.runFor(5 * time.Second)
+	c.bootBeside(host)
+	c.loseAgainAndReadmit(dc, witness, host)
+}
+
+// rebootFromIsolation restarts node1 in isolation after a clean shutdown, so that nobody has to fence it. An
+// administrator on node1 reboots the last node with a slow power switch. The function returns when that node runs r0
+// again, together with the time at which the switch will answer.
+func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, answerAt time.Duration) {
+	t.Helper()
+	c = newCluster(t, 1, size, fencedConfig()).bootAndSettle()
+	isolated, host := c.nodes[0], c.nodes[size-1]
+	c.prefer(host)
+	isolated.shutDown()
+	c.waitFor("shutdown", time.Minute, isolated.hasLeft)
+	c.split(map[int]int{isolated.i: 1})
+	c.runFor(5 * time.Second)
+	c.restartStack(isolated.i)
+	c.runFor(30 * time.Second)
+	c.killCRM(1, 100*time.Millisecond) // Of node1 and node2, the isolated node now has the longer uptime.
+	c.runFor(5 * time.Second)
+
+	c.fenceAnswerDelay = 50 * time.Second
+	isolated.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "reboot"})
+	c.waitFor("the device", time.Minute, func() bool { return c.fenced[host.name] > 0 })
+	answerAt, c.fenceAnswerDelay = c.now+c.fenceAnswerDelay, 0
+	c.runFor(10 * time.Second)
+	c.bootBeside(host)
+	return c, host, answerAt
+}
+
+// The target is lost again, and the isolated node regains quorum and keeps the DC role.
+func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
+	t.Run("answer follows the quorum view", func(t *testing.T) {
+		c, host, _ := rebootFromIsolation(t, 3)
+		c.loseAgainAndReadmit(c.nodes[0], c.nodes[1], host)
+	})
+	t.Run("answer precedes the quorum view", func(t *testing.T) {
+		c, host, answerAt := rebootFromIsolation(t, 3)
+		c.runFor(answerAt - 2200*time.Millisecond - c.now)
+		c.after(1500*time.Millisecond, func() { c.nodes[0].last["quorum"] = answerAt + 200*time.Millisecond })
+		c.loseAgainAndReadmit(c.nodes[0], c.nodes[1], host)
+	})
+}
+
+// The isolated controller stalls before it reads the switch's answer, so it announces the success only after the
+// partitions have merged. The target has been lost again by then, and cannot be fenced.
+func TestMajorityDoesNotApplyOldFencingFromAnotherPartition(t *testing.T) {
+	c, host, answerAt := rebootFromIsolation(t, 5)
+	isolated := c.nodes[0]
+	c.fenceOK = func(string) bool { return false }
+	c.split(map[int]int{isolated.i: 1, host.i: 2})
+	host.delayRingInput(time.Hour)
+	c.runFor(answerAt - 100*time.Millisecond - c.now)
+	isolated.delayRingInput(time.Second)
+	c.runFor(500 * time.Millisecond)
+	c.part = map[int]int{host.i: 2}
+	c.adoptCIB(isolated, c.nodes[1])
+	c.membership()
+	c.runFor(time.Minute) // The simulation fails the test if r0 starts while it runs on the target.
+}
