@@ -21,7 +21,7 @@ type Instance struct {
 	Agent  Agent
 	Params map[string]string // without meta-attributes
 	// Failed is set if a probe or a stop has failed since the resource was started or
-	// found running.
+	// found running. For a resource that is only suspected to be active, it is set if one has failed at all.
 	Failed bool
 	// Disowned is set if the cluster has given the resource up. It then no longer counts as active. Its
 	// parameters are kept only for a stop or demotion that had already been ordered.
@@ -97,7 +97,7 @@ func (m Instances) Observe(res Result) {
 	default:
 		i := m.For(op)
 		i.Resource = op.Resource
-		if i.Known() && (op.Action == "stop" && !res.Lost || op.Action == "monitor" && done) {
+		if op.Action == "stop" && !res.Lost || op.Action == "monitor" && (done || !i.Known() && !res.Lost) {
 			i.Failed = true
 		}
 		m[op.Resource] = i
@@ -145,15 +145,17 @@ func (op Op) ShowsState() bool { return op.Interval == 0 && op.Action != "notify
 // Suspect records that the named resources may be active.
 func (m Instances) Suspect(names ...string) {
 	for _, name := range names {
-		m.Merge(Instance{Resource: name})
+		if _, ok := m[name]; !ok {
+			m[name] = Instance{Resource: name}
+		}
 	}
 }
 
-// Merge adds instances to m. An existing entry is replaced only by an instance whose agent and
-// parameters are known.
+// Merge adds instances to m. An entry whose agent and parameters are known is replaced only by
+// another such entry.
 func (m Instances) Merge(list ...Instance) {
 	for _, i := range list {
-		if _, ok := m[i.Resource]; !ok || i.Known() {
+		if i.Known() || !m[i.Resource].Known() {
 			m[i.Resource] = i
 		}
 	}

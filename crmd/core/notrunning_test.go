@@ -68,3 +68,34 @@ func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 		}
 	}
 }
+
+func TestClearedProbeFailureDoesNotGetARemoteNodeFenced(t *testing.T) {
+	for name, event := range map[string]func(c *cluster, far *simNode){
+		"restart of the daemon": func(_ *cluster, far *simNode) { announceShutdown(far) },
+		"disabled connection": func(c *cluster, _ *simNode) {
+			c.modify("resources", `<primitive id="far"><meta_attributes id="fm">
+<nvpair id="fm1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
+		},
+		"controller restart": func(c *cluster, far *simNode) { c.killCRM(c.holderOf(far), 100*time.Millisecond) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := withEditedRemotes(t)
+			c.modify("constraints", `<rsc_location id="l2" rsc="r2" node="node1" score="1000"/>`)
+			c.runFor(5 * time.Second)
+			c.setMeta("r2", "is-managed", "false")
+			c.failures["r2 monitor far"], c.failures["r2 stop far"] = 1, 1
+			c.startRefresh("r2")
+			c.runFor(20 * time.Second)
+			c.modify("constraints", `<rsc_location id="never" rsc="r2" node="far" score="-INFINITY" resource-discovery="never"/>`)
+			c.startRefresh("r2")
+			c.runFor(5 * time.Second)
+			c.setMeta("r2", "is-managed", "true")
+			c.runWithoutFencing(30 * time.Second)
+			stops := c.countLogged("stopped r2")
+			event(c, c.remote("far"))
+			if c.runWithoutFencing(3 * time.Minute); c.countLogged("stopped r2") > stops {
+				c.fatalf("r2 was healthy and was stopped")
+			}
+		})
+	}
+}

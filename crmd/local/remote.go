@@ -183,8 +183,9 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 			return
 		}
 	}
-	r.live, r.strays = true, snap.Strays
+	r.live = true
 	r.onSnapshot(snap)
+	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results)+len(snap.Strays) == 0 {

@@ -22,30 +22,55 @@ const (
 	untrackedDelay = time.Second
 )
 
-// dropUntrackedSoon calls [Node.dropUntracked] after a delay.
+// dropUntrackedSoon calls [Node.dropUntracked] after a delay, unless there is nothing to drop.
 func (l *Node) dropUntrackedSoon() {
-	if !l.untrackedTimerSet && len(l.strays)+len(l.history.Unconfirmed()) > 0 {
-		l.untrackedTimerSet = true
+	if l.untrackedTimerSet {
+		return
+	}
+	l.untrackedTimerSet = len(l.clearedFailures(l.strays)) > 0
+	for _, r := range l.remotes { // any order: one match is enough
+		l.untrackedTimerSet = l.untrackedTimerSet || len(r.clearedFailures(r.strays)) > 0
+	}
+	if l.untrackedTimerSet {
 		l.Emit(step.SetTimer{Name: timerUntracked, At: l.Now.Mono + untrackedDelay})
 	}
 }
 
-// dropUntracked forgets the resources without a history that were never seen active here, and that the scheduler does
-// not probe here.
-func (l *Node) dropUntracked() {
-	if l.Root == nil || l.Stale {
-		return
-	}
-	suspected := slices.Clone(l.strays)
+// clearedFailures returns the configured resources that count as possibly active only because of an erased failure.
+func (l *machine) clearedFailures(strays []string) []string {
+	ids := slices.Clone(strays)
 	for _, r := range l.history.Unconfirmed() {
-		suspected = append(suspected, r.ID)
+		ids = append(ids, r.ID)
 	}
-	suspected = slices.DeleteFunc(suspected, func(id string) bool {
-		_, known := l.history.Instance(id)
-		return known || l.history.Resource(id) != nil || !l.isStray(id)
-	})
-	for _, id := range selfstop.NeverProbed(l.Root, selfstop.Node{UUID: l.uuid, Name: l.name}, suspected, l.Now.Wall) {
-		l.history.DropUnconfirmed(id)
-		l.strays = slices.DeleteFunc(slices.Clone(l.strays), func(stray string) bool { return stray == id })
+	return slices.DeleteFunc(ids, func(id string) bool { return !l.history.HasOnlyFailed(id) || !l.isStray(id) })
+}
+
+// dropUntracked forgets the erased failures that the scheduler will not probe again, on this node and its remote nodes.
+func (l *Node) dropUntracked() {
+	l.strays = l.dropUntrackedOn(l.machine, l.strays)
+	for _, r := range l.remotes { // any order: the machines are independent
+		r.strays = l.dropUntrackedOn(r.machine, r.strays)
 	}
+}
+
+// dropUntrackedOn is like [Node.dropUntracked] for one machine. It returns the machine's remaining strays.
+func (l *Node) dropUntrackedOn(m *machine, strays []string) []string {
+	if l.Root == nil || l.Stale {
+		return strays
+	}
+	host, remote := selfstop.Node{UUID: l.uuid, Name: l.name}, ""
+	if m != l.machine {
+		remote = m.name
+		if conn := l.history.Resource(remote); conn != nil {
+			host.Active = []selfstop.Resource{{ID: conn.ID, Agent: conn.Agent}}
+			if container := l.history.Resource(conn.Container()); container != nil {
+				host.Active = append(host.Active, selfstop.Resource{ID: container.ID, Agent: container.Agent})
+			}
+		}
+	}
+	untracked := selfstop.NeverProbed(l.Root, host, remote, m.clearedFailures(strays), l.Now.Wall)
+	for _, id := range untracked {
+		m.history.DropUnconfirmed(id)
+	}
+	return slices.DeleteFunc(slices.Clone(strays), func(id string) bool { return slices.Contains(untracked, id) })
 }

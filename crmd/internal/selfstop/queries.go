@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -32,25 +33,41 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 	return ids
 }
 
-// NeverProbed returns those of the given resources that the scheduler does not probe on a node without a history. It
-// returns nil if the scheduler fails.
-func NeverProbed(cib *etree.Element, host Node, ids []string, now time.Time) []string {
+// controlID names a resource without constraints that [NeverProbed] adds to the configuration.
+const controlID = "self-stop-control"
+
+// NeverProbed returns those of the given resources that the scheduler does not probe on a node without a history. That
+// node is the host, or the named remote node if the name is not empty. The host must then run the connection.
+//
+// The result is nil if the scheduler fails, or if it cannot probe anything on the node.
+func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
 	if len(ids) == 0 {
 		return nil
 	}
-	g, err := schedule(buildInput(cib, host, nil), host, now)
+	var guests []Node
+	uuid := host.UUID
+	if remote != "" {
+		guests, uuid = []Node{{UUID: remote, Name: remote}}, remote
+	}
+	input := buildInput(cib, host, guests)
+	// Report the control resource as possibly active, so that it is probed even if probes are turned off.
+	document.Add(child(child(input, "configuration"), "resources"), "primitive",
+		"id", controlID, "class", "ocf", "provider", "pacemaker", "type", "Dummy")
+	state := document.ChildWith(child(input, "status"), "node_state", "id", uuid)
+	document.Set(child(state, "lrm"), activelist.Attr, activelist.Format([]activelist.Entry{{ID: controlID}}))
+	g, err := schedule(input, host, now)
 	if err != nil {
 		return nil
 	}
 	probed := map[string]bool{}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			if a.Operation == "monitor" && a.Primitive != nil && a.OnNodeUUID == host.UUID {
+			if a.Operation == "monitor" && a.Primitive != nil && a.OnNodeUUID == uuid {
 				probed[status.StripInstance(a.Primitive.ID)] = true
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return probed[status.StripInstance(id)] })
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !probed[controlID] || probed[status.StripInstance(id)] })
 }
 
 // Prerequisites returns the operation keys of the node's actions that a mandatory order puts before the demotion or

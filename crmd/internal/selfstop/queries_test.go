@@ -6,10 +6,12 @@ package selfstop
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/lrmd"
 )
 
 const discoveryConfig = `<cib><configuration><crm_config><cluster_property_set id="o">%s</cluster_property_set></crm_config>
@@ -43,8 +45,26 @@ func TestNeverProbedFollowsTheDiscoverySettings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := NeverProbed(cib, Node{UUID: "1", Name: "node1"}, ids, time.Unix(1600000000, 0)); !slices.Equal(got, want) {
+		if got := NeverProbed(cib, Node{UUID: "1", Name: "node1"}, "", ids, time.Unix(1600000000, 0)); !slices.Equal(got, want) {
 			t.Errorf("with the option %q: got %q, want %q", option, got, want)
 		}
+	}
+}
+
+func TestNeverProbedOnARemoteNodeNeedsItsConnection(t *testing.T) {
+	config := strings.NewReplacer(`node="node1"`, `node="far"`,
+		"</resources>", `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/></resources>`).Replace(discoveryConfig)
+	cib, err := document.Parse(fmt.Appendf(nil, config, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ids := []string{"never", "elsewhere", "plain", "banned", "first", "second", "anonymous", "unique:1"}
+	host := Node{UUID: "1", Name: "node1"}
+	if got := NeverProbed(cib, host, "far", ids, time.Unix(1600000000, 0)); len(got) > 0 {
+		t.Errorf("without a connection: got %q, want nothing", got)
+	}
+	host.Active = []Resource{{ID: "far", Agent: lrmd.Agent{Class: "ocf", Provider: "pacemaker", Type: "remote"}}}
+	if got := NeverProbed(cib, host, "far", ids, time.Unix(1600000000, 0)); !slices.Equal(got, ids[:2]) {
+		t.Errorf("got %q, want %q", got, ids[:2])
 	}
 }
