@@ -30,6 +30,7 @@ type Core struct {
 	joinRequested   bool // JoinGroup has been emitted
 	warnedNoFencing bool // the warning about a two_node cluster without fencing has been logged
 	handingOver     bool // this DC has started an election to hand over its role
+	missedTakeover  bool // absent nodes may have taken over since this node last had quorum
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
@@ -64,6 +65,7 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	if !c.hasEnded() {
 		c.joinGroupIfReady()
 		c.node.Proceed()
+		c.noteMissedTakeover()
 		if c.dc != nil {
 			c.proceedAsDC()
 		}

@@ -52,7 +52,7 @@ func (t *transitions) maybeRunScheduler() {
 	if t.blockedBy() != "" {
 		return
 	}
-	if t.clearRemoteShutdowns() {
+	if t.clearRemoteShutdowns() || t.markDoubtedNodesLost() {
 		return
 	}
 	t.Input(fsa.InPECalc, t.why)

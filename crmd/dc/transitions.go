@@ -51,6 +51,8 @@ type transitions struct {
 	settled    bool // some DC has run the scheduler since the cluster started
 	distrusted bool // the DC distrusted its CIB at the last check
 	released   bool // this node was told to shut down, so it makes no more decisions
+	// doubtsAbsent is set while absent nodes that the CIB shows as down may be running resources; see takeover.go.
+	doubtsAbsent bool
 
 	progress map[string]time.Duration    // when each node's executor last finished an action, by node name
 	overdue  map[string]bool             // transition keys of inherited operations that timed out

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/messaging"
+)
+
+// witnessedPair returns two nodes with watchdogs and a quorum device, and a function that gives the device's vote to
+// the partition of a node. An ID of 0 gives it to nobody. At first, node1 has the vote.
+func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
+	t.Helper()
+	c = newCluster(t, 51, 2, watchdogConfig())
+	holder := messaging.NodeID(1)
+	c.editView = func(v *messaging.QuorumView) {
+		v.ExpectedVotes, v.Quorum, v.Flags = 3, 2, []string{"Qdevice"}
+		if holder != 0 && v.Nodes[holder-1].Member {
+			v.TotalVotes++
+		}
+		v.Quorate = v.TotalVotes >= v.Quorum
+	}
+	c.boot(0)
+	c.boot(1)
+	c.waitFor("start", time.Minute, c.allRunning)
+	c.runFor(5 * time.Second)
+	return c, func(id messaging.NodeID) {
+		holder = id
+		c.membership()
+	}
+}
+
+// A watchdog does not reset an idle node, so node1 still shows node2 as down when the vote returns to it. Meanwhile,
+// node2 has taken over the resources. The simulation fails if a resource runs on both nodes.
+func TestNodeThatRegainsTheDeviceVoteFencesItsPeerAgain(t *testing.T) {
+	for name, leave := range map[string]func(*cluster){
+		"peer was fenced": func(c *cluster) {
+			c.split(map[int]int{1: 1})
+			c.runFor(time.Minute)
+		},
+		"peer had shut down": func(c *cluster) {
+			c.requestShutdown(1)
+			c.runFor(5 * time.Second)
+			n := c.nodes[1]
+			stored := document.Clone(n.root)
+			stored.RemoveChild(document.Child(stored, "status"))
+			document.Add(stored, "status")
+			c.crash(1)
+			c.runFor(5 * time.Second)
+			c.split(map[int]int{1: 1})
+			c.bootWithoutController(1)
+			n.root = stored
+			n.startCRM()
+			c.runFor(time.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, giveVote := witnessedPair(t)
+			leave(c)
+			giveVote(2)
+			c.waitFor("takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == "node2" })
+			c.hangs["r0 stop node2"] = true
+			giveVote(1)
+			c.waitFor("recovery", time.Minute, func() bool { return c.runningOn("r0") == "node1" })
+		})
+	}
+}
+
+func TestBriefLossOfTheDeviceVoteDoesNotFenceAStoppedPeer(t *testing.T) {
+	c, giveVote := witnessedPair(t)
+	c.requestShutdown(1)
+	c.runFor(5 * time.Second)
+	c.crash(1)
+	c.runFor(5 * time.Second)
+	giveVote(0)
+	c.runFor(2 * time.Second)
+	giveVote(1)
+	c.runFor(2 * time.Second)
+	if !c.allRunning() || len(c.dc().core.view.Fences.History("node2")) > 0 {
+		c.fatalf("the resources did not start at once")
+	}
+}
+
+func TestLongLossOfTheDeviceVoteResetsNoIdleNode(t *testing.T) {
+	c, giveVote := witnessedPair(t)
+	c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
+	c.requestShutdown(1)
+	c.runFor(5 * time.Second)
+	c.crash(1)
+	c.runFor(5 * time.Second)
+	giveVote(0)
+	c.runFor(time.Minute)
+	giveVote(1)
+	c.waitFor("recovery", 15*time.Second, c.allRunning)
+	if c.runFor(time.Minute); c.resets > 0 || len(c.dc().core.view.Fences.History("node2")) != 1 {
+		c.fatalf("%d resets; fencings: %v", c.resets, c.dc().core.view.Fences.History("node2"))
+	}
+}
