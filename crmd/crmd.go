@@ -112,3 +112,7 @@ const AttrUnusableDaemons = "unusable-daemons"
 // AttrOutdatedCIB is a transient node attribute. The DC sets it on its own node while it starts, promotes and
 // fences nothing because other nodes, whose CIB daemons are not running, may have a newer CIB.
 const AttrOutdatedCIB = "cib-outdated"
+
+// AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although
+// it has quorum.
+const AttrStartsRefused = "starts-refused"

@@ -15,25 +15,33 @@ func (v *View) writeUnusableDaemons(s sink) {
 			items = append(items, v.nodeName(n)+": "+names+": down, hung or crashing; check the logs on that node")
 		}
 	}
+	writeList(s, "Unusable Daemons", items)
+}
+
+// writeBlockedRecovery writes the "Recovery Blocked" section. It lists a DC whose CIB may be
+// outdated, and the nodes that refuse to start resources. Both can happen even with quorum.
+func (v *View) writeBlockedRecovery(s sink) {
+	var items []string
+	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
+		items = append(items, v.nodeName(dc)+": nothing is started, promoted or fenced, because nodes whose cibd is not running "+
+			"may have a newer configuration: start the whole cluster stack on those nodes")
+	}
+	for _, n := range v.Cluster.Nodes {
+		if why := n.Attrs[crmd.AttrStartsRefused]; why != "" && n.Online {
+			items = append(items, v.nodeName(n)+": nothing is started or promoted there, because "+why+": check the logs on that node")
+		}
+	}
+	writeList(s, "Recovery Blocked", items)
+}
+
+// writeList writes a section with the given items, unless there are none.
+func writeList(s sink, title string, items []string) {
 	if len(items) == 0 {
 		return
 	}
-	s.Begin("Unusable Daemons")
+	s.Begin(title)
 	for _, item := range items {
 		s.Item(item)
 	}
-	s.End()
-}
-
-// writeOutdatedCIB writes the "Recovery Blocked" section if the DC's CIB may be outdated. In that
-// state the DC does not start, promote or fence anything, even with quorum.
-func (v *View) writeOutdatedCIB(s sink) {
-	dc := v.Cluster.DC
-	if dc == nil || dc.Attrs[crmd.AttrOutdatedCIB] == "" {
-		return
-	}
-	s.Begin("Recovery Blocked")
-	s.Item(v.nodeName(dc) + ": nothing is started, promoted or fenced, because nodes whose cibd is not running " +
-		"may have a newer configuration: start the whole cluster stack on those nodes")
 	s.End()
 }

@@ -23,3 +23,13 @@ func TestOutdatedCIBIsShownOnlyForDC(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeThatRefusesStartsIsShown(t *testing.T) {
+	v := view(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "cib", Vals: []string{"storing"}}}})
+	v.Cluster.FindNode("alpha").Attrs[crmd.AttrStartsRefused] = "its watchdog is not armed"
+	var text strings.Builder
+	v.Text(&text)
+	if got := text.String(); !strings.Contains(got, "Recovery Blocked") || !strings.Contains(got, "because its watchdog is not armed") {
+		t.Errorf("the status is:\n%s", got)
+	}
+}

@@ -94,7 +94,7 @@ func (v *View) render(s sink) {
 		show.Nodes(s, v.Cluster, v.showOptions())
 		v.writeNodesShuttingDown(s)
 		v.writeUnusableDaemons(s)
-		v.writeOutdatedCIB(s)
+		v.writeBlockedRecovery(s)
 		v.writeStorageProblems(s)
 		v.writeDiscardedConfigs(s)
 		v.writeFencingReadiness(s)

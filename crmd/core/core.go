@@ -65,6 +65,7 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	if !c.hasEnded() {
 		c.joinGroupIfReady()
 		c.node.Proceed()
+		c.node.ShowRefusal()
 		c.noteMissedTakeover()
 		if c.dc != nil {
 			c.proceedAsDC()

@@ -54,6 +54,7 @@ type watchdog struct {
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view that the waits last saw
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
+	notice        refusalNotice
 }
 
 // A watchdogReport is the state of a watchdog as a node_state element shows it.

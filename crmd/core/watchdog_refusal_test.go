@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The other nodes set the self-fencing record of node3 while it is down. It returns without a watchdog and cannot store
+// the retraction, as happens when its disk is full. It then refuses to start the resources that the DC assigns to it.
+func TestStatusSaysWhyANodeRefusesToStartResources(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.pinToNode3()
+	c.crash(2)
+	c.runFor(time.Minute)
+	c.nodes[2].noWatchdog = true
+	c.dropWrite = func(_ *simNode, req cib.Request) bool { return req.Section == "nodes" }
+	c.boot(2)
+	isShown := func() bool {
+		return strings.Contains(string(document.Compact(c.dc().core.view.NodeState("3"))), "rely on the watchdog of node3")
+	}
+	c.waitFor("the reason in the status", 30*time.Second, isShown)
+	c.dropWrite = nil
+	c.waitFor("recovery", time.Minute, func() bool { return c.allRunning() && !isShown() })
+}

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// refusalNoticeDelay is how long a node must have refused starts before the status says so. A brief refusal is normal
+// while a node that has just joined arms its watchdog or retracts a self-fencing record.
+const refusalNoticeDelay = 3 * time.Second
+
+// A refusalNotice tracks the node attribute [crmd.AttrStartsRefused].
+type refusalNotice struct {
+	refusing bool          // the node refused starts at the last check
+	writeAt  time.Duration // when the node may next update the attribute
+}
+
+// ShowRefusal sets or deletes the node attribute [crmd.AttrStartsRefused]. The scheduler does not know that a node
+// refuses starts, and keeps assigning resources to it, so the status has to say why they stay stopped. Call it after
+// each event. It needs no timer, because the self-fencing records have one for as long as starts can be refused.
+func (l *Node) ShowRefusal() {
+	r, why := &l.watchdog.notice, ""
+	if l.Root == nil || l.joined == 0 {
+		return
+	}
+	if l.Quorum.Quorate && l.records.inUse {
+		why = l.whyNotProtected()
+	}
+	shown := l.Seen.Attr(l.uuid, crmd.AttrStartsRefused)
+	if why == "" {
+		r.refusing = false
+	} else if !r.refusing {
+		r.refusing, r.writeAt = true, l.Now.Mono+refusalNoticeDelay
+	}
+	if why == shown || l.Stale || l.leaving || !l.isConnected() || l.Now.Mono < r.writeAt {
+		return
+	}
+	if why != "" {
+		l.Log(step.Error, "this node starts and promotes nothing", "why", why)
+	}
+	r.writeAt = l.Now.Mono + rewriteDelay
+	up := cib.AttrUpdate{Node: l.name, Name: crmd.AttrStartsRefused, Value: why, Delete: why == ""}
+	l.Emit(step.Attr{Token: l.NextToken(), Up: up})
+}
