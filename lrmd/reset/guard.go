@@ -74,6 +74,8 @@ type Guard struct {
 	unchecked    []string      // guarded by mu; the unchecked disks that stateFile lists
 	loggedFaults string        // guarded by mu; the faults that were last logged
 	loggedSlot   string        // guarded by mu; the unwatched slot that was last logged
+	// loggedUnsaved is guarded by mu. It is set once a failure to create stateFile has been logged.
+	loggedUnsaved bool
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -132,7 +134,7 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 }
 
 // Vouch records the controller's report on the node's health. It returns the name of the
-// program that monitors this node's SBD slots, or "" if there is none. It returns
+// program that monitors this node's SBD slots, or "" if none can be relied on. It returns
 // [lrmd.WrongSlot] if this Guard monitors a different slot than the report names.
 func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	g.mu.Lock()
@@ -145,9 +147,22 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	case s.Left && g.reliedOn:
 		g.reliedOn, err = false, os.Remove(g.Paths.Abs(stateFile))
 	case !s.Left && !g.reliedOn:
-		err = g.saveLocked()
+		if !g.becomeReliableLocked() {
+			return "", g.applyLocked(s.Sound)
+		}
 	}
 	return g.watcherOfLocked(s.Slot), errors.Join(err, g.applyLocked(s.Sound))
+}
+
+// becomeReliableLocked saves the watcher's state and reports whether that succeeded. Without the saved state, the
+// next executor would not continue to watch, so the cluster must not rely on this node's watcher.
+func (g *Guard) becomeReliableLocked() bool {
+	err := g.saveLocked()
+	if err != nil && !g.loggedUnsaved {
+		g.Log.Error("SBD cannot fence this node, because the state of its watcher cannot be saved", "error", err.Error())
+	}
+	g.loggedUnsaved = err != nil
+	return err == nil
 }
 
 // watcherOfLocked returns "lrmd" if this Guard monitors the given SBD slot, and [lrmd.WrongSlot] otherwise.

@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"os"
+	"testing"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A watcher whose state cannot be saved would not survive a restart of the executor, so the cluster must not rely on
+// it. The controller needs a definite answer, because it starts nothing while it does not know.
+func TestNoWatcherIsReportedWhileItsStateCannotBeSaved(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.must(os.Mkdir(m.tree.Abs(stateFile), 0o700)) // Saving now fails, as it does if /run is full.
+		if watcher, err := m.Vouch(lrmd.Standing{Sound: true}); watcher != "" || err != nil {
+			t.Errorf("got watcher %q and error %v", watcher, err)
+		}
+		m.must(os.Remove(m.tree.Abs(stateFile)))
+		if watcher, err := m.Vouch(lrmd.Standing{Sound: true}); watcher != "lrmd" || err != nil {
+			t.Errorf("after the repair, got watcher %q and error %v", watcher, err)
+		}
+	})
+}
