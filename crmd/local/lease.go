@@ -111,7 +111,7 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 		return false
 	}
 	wasHeard, first := l.hasValidLease(), !e.echoed
-	if e.echoed && l.Quorum.Quorate {
+	if e.echoed && l.HasCurrentQuorum() {
 		e.from, e.limit = e.echoedAt, e.echoedLimit
 		e.until = e.from + leaseLength(l.Timeouts)
 	}
