@@ -37,6 +37,7 @@ type watchdog struct {
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
+	triedFeed bool          // this controller has asked for a feed, so the watchdog may be armed whatever the answer was
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
 	inherited bool          // an earlier controller may have armed the watchdog
 	leftArmed time.Duration // the timeout that the previous controller armed; the first tick adopts it
@@ -46,8 +47,8 @@ type watchdog struct {
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
 	// The orders field lists the commands to fence this node by its watchdog. A command is removed when the cause of
-	// the fencing ends.
-	orders []wire.FenceRun
+	// the fencing ends, or when it expires.
+	orders []watchdogOrder
 	// timedOutWaits remembers the waits for other nodes' watchdogs that timed out. It maps each target to the time at
 	// which its wait began. The next fencing attempt continues that wait, because a target may need longer than one
 	// attempt allows. An entry is removed when its target returns.
@@ -65,6 +66,14 @@ type watchdogReport struct {
 
 // isBeingFenced reports whether a DC has told this node to stop feeding its watchdog.
 func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
+
+// A watchdogOrder is a command to stop feeding this node's watchdog. It expires when the fencing has timed out and the
+// watchdog should have fired. A node that is still running then, for example because it had not armed its watchdog yet,
+// would otherwise never return to service.
+type watchdogOrder struct {
+	run     wire.FenceRun
+	expires time.Duration
+}
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
@@ -172,6 +181,7 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 		w.withheld = ""
 		feed := step.Feed{Timeout: timeout, IfQuorate: runs, DecidedAt: l.Now.Mono}
 		if timeout > 0 { // The next controller takes a stored lease as a sign that the watchdog is armed.
+			w.triedFeed = true
 			feed.Lease = l.usableLease()
 			feed.Lease.Timeout, feed.Lease.FedAt = timeout, l.Now.Mono
 		}
@@ -266,17 +276,18 @@ func (l *Node) publishWatchdog() bool {
 	return false
 }
 
-// releaseWatchdog reports whether a leaving node has a watchdog to disarm. If so, it records the
-// watchdog as disarmed.
+// releaseWatchdog reports whether a leaving node has a watchdog to disarm, and records the watchdog as disarmed. A
+// device that was never armed is left alone, because opening it arms it, and some drivers cannot be disarmed.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
 	if !w.timerSet || w.isBeingFenced() {
 		return false
 	}
+	mayBeArmed := w.armed > 0 || w.triedFeed
 	w.armed = 0
 	w.note = "the cluster stack is stopped"
 	l.publishWatchdog()
-	return true
+	return mayBeArmed
 }
 
 // whyNoWatchdogFencing returns why an order cannot be executed by waiting for a watchdog, or "" if it can.
@@ -304,7 +315,7 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	n, why := l.Peers.ByName(f.Target), l.whyNoWatchdogFencing(f)
 	if why == "" && n.ID == l.Cfg.Self {
 		l.Log(step.Error, "this node is being fenced by watchdog; it has stopped feeding the watchdog and will be reset")
-		l.watchdog.orders = append(l.watchdog.orders, *f)
+		l.watchdog.orders = append(l.watchdog.orders, watchdogOrder{*f, l.Now.Mono + max(f.Timeout, 2*l.watchdog.armed)})
 	}
 	switch {
 	case f.To != l.Cfg.Self:
@@ -321,12 +332,15 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// dropUnneededOrders cancels the watchdog fencing of this node if its cause has ended, so that the node feeds its
-// watchdog again. This is safe because feeding needs a lease. While the node can renew its lease, no other node
-// concludes that the watchdog has reset it.
+// dropUnneededOrders cancels the watchdog fencing of this node if its cause has ended or it has expired, so that the
+// node feeds its watchdog again. This is safe because feeding needs a lease. While the node can renew its lease, no other
+// node concludes that the watchdog has reset it.
 func (l *Node) dropUnneededOrders() {
-	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(f wire.FenceRun) bool {
-		why := l.whyUnneeded(&f)
+	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(o watchdogOrder) bool {
+		why := l.whyUnneeded(&o.run)
+		if why == "" && l.Now.Mono >= o.expires {
+			why = "the watchdog has not reset this node"
+		}
 		if why != "" {
 			l.Log(step.Warn, "canceled the watchdog fencing of this node", "why", why)
 		}
@@ -389,6 +403,9 @@ func (l *Node) AwaitWatchdogs() {
 				ran.Why = l.name + " cannot rely on the watchdog of " + w.run.Target + ", because " + whyOutdated
 			}
 			ran.Cause = string(fencing.TimedOut)
+		case !away && w.away > 0 && l.hasQuorum():
+			ran.Why = w.run.Target + " may have been reset, but it returned before that was certain"
+			ran.Cause = string(fencing.NotItsTarget)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
 			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
 		default:

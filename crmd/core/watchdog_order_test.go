@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/wire"
+)
+
+// A client asks to fence a node that has booted but has not armed its watchdog yet. Nothing resets the node, so it must
+// return to service once the fencing has failed.
+func TestUnarmedNodeReturnsToServiceAfterAFailedWatchdogFencing(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	c.pinToNode3()
+	c.crash(2)
+	c.runFor(time.Minute)
+	n, asked := c.nodes[2], false
+	c.dropMessage = func(_, to *simNode, m *wire.Message) bool {
+		if to == n && m.Offer != nil && !asked {
+			asked = true
+			c.after(0, func() { c.fenceAsOperator(2) })
+			return true
+		}
+		return false
+	}
+	c.boot(2)
+	c.runFor(2 * time.Minute)
+	if !n.up {
+		c.boot(2)
+	}
+	c.waitFor("recovery", time.Minute, c.allRunning)
+}
+
+func TestClientIsToldThatTheTargetOfAWatchdogFencingHasReturned(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
+	d := c.dc()
+	target := (d.i + 1) % 3
+	c.fenceAsOperator(target)
+	c.waitFor("reset", 10*time.Second, func() bool { return c.resets == 1 })
+	c.runFor(3 * time.Second)
+	c.boot(target)
+	c.waitFor("answer", time.Minute, func() bool { return len(d.replies) > 0 })
+	for _, err := range d.replies {
+		if err != nil && !strings.Contains(err.Error(), "may have been reset") {
+			t.Error(err)
+		}
+	}
+}
+
+// Opening a watchdog device arms it, and some drivers cannot be disarmed again.
+func TestNodeThatNeverArmedItsWatchdogDoesNotTouchItAtShutdown(t *testing.T) {
+	c := formedCluster(t, 52, withOption(watchdogConfig(), "no-quorum-policy", "ignore"))
+	c.runFor(5 * time.Second)
+	c.requestShutdown(2)
+	if c.runFor(20 * time.Second); c.nodes[2].crm || c.nodes[2].feeds > 0 {
+		c.fatalf("controller runs: %t; requests to the watchdog: %d", c.nodes[2].crm, c.nodes[2].feeds)
+	}
+}
