@@ -18,10 +18,10 @@ func (s *scheduler) fenceNode(n *node, reason string, priorityDelay bool) {
 }
 
 // fenceOp finds or creates a fencing action for a node. The op is "off", "reboot" or "on", or empty
-// for the configured fencing action.
+// for the node's usual fencing action.
 func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, priorityDelay bool) *action {
 	if op == "" {
-		op = s.c.Options.FencingAction
+		op = s.fencingAction(n)
 	}
 	key := "stonith-" + n.Name + "-" + op
 	a := s.singletons[key]
@@ -48,6 +48,18 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 		a.reason = reason
 	}
 	return a
+}
+
+// fencingAction returns how a node is fenced. For a guest node, that depends on whether its container starts again.
+// Any other action would be sent to a fence device, and no device can fence a guest.
+func (s *scheduler) fencingAction(n *node) string {
+	switch {
+	case !n.IsGuest():
+		return s.c.Options.FencingAction
+	case s.of[n.Connection.Launcher].latestAction("", taskStart, nil) != nil:
+		return "reboot"
+	}
+	return "off"
 }
 
 // addUnfencingDigests stores the parameter digests of all unfencing devices in the action's
@@ -263,16 +275,9 @@ func (s *scheduler) probeBeforeShutdown() {
 
 // fenceGuest fences a guest node by recovering the resource that launches it.
 func (s *scheduler) fenceGuest(n *node) {
-	op := "off"
 	conn := s.of[n.Connection]
-	var stop *action
-	if l := conn.launcher; l != nil {
-		stop = l.latestAction("", taskStop, nil)
-		if l.latestAction("", taskStart, nil) != nil {
-			op = "reboot"
-		}
-	}
-	f := s.fenceOp(n, op, false, "guest is unclean", false)
+	stop := conn.launcher.latestAction("", taskStop, nil)
+	f := s.fenceOp(n, "", false, "guest is unclean", false)
 	f.set(pseudo | runnable)
 	switch {
 	case stop != nil && stop.is(pseudo):
