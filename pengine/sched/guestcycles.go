@@ -3,12 +3,17 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"slices"
 
-// This file breaks an ordering cycle in the fencing of guest nodes. A guest node is fenced by stopping
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file breaks ordering cycles in the fencing of guest nodes. A guest node is fenced by stopping
 // its container, and the resources in the guest count as stopped only after that. But if one of those
-// resources is ordered after the container, it has to stop before the container does. Pacemaker leaves
-// this cycle in the graph, and the guest is never recovered.
+// resources is ordered after the container, it has to stop before the container does. The container's stop
+// may also need a remote connection whose start waits for every fencing. Pacemaker leaves these cycles in the
+// graph, and the guest is never recovered.
 
 // breakGuestFencingCycles removes the cycles in which the fencing of a guest node waits for itself.
 func (s *scheduler) breakGuestFencingCycles() {
@@ -16,12 +21,32 @@ func (s *scheduler) breakGuestFencingCycles() {
 		return
 	}
 	for _, n := range s.nodes {
-		if !n.IsGuest() || !n.RemoteReset || n.Connection.Launcher.Is(status.ReplicaContainer) {
+		if !n.IsGuest() || !n.RemoteReset {
 			continue
 		}
-		for _, op := range []string{"off", "reboot"} {
-			if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && s.isInCycle(f) {
-				s.stopOutsideGuestFirst(f)
+		f := s.fencingOf(n)
+		if f == nil || !s.isInCycle(f) {
+			continue
+		}
+		s.connectBeforeFencingGuest(f)
+		if !n.Connection.Launcher.Is(status.ReplicaContainer) && s.isInCycle(f) {
+			s.stopOutsideGuestFirst(f)
+		}
+	}
+}
+
+// connectBeforeFencingGuest handles the starts and promotions that the guest fencing action f waits for, such as
+// those of a remote connection and its prerequisites. Such an action no longer waits for f if its resource
+// is known not to run in the guest.
+func (s *scheduler) connectBeforeFencingGuest(f *action) {
+	mayBeInGuest := func(r *rsc) bool { return r.activeOn(f.node) || r.mayBeActiveOn(f.node) }
+	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
+		if a.rsc == nil || !a.activates() || slices.ContainsFunc(a.rsc.top().primitives(), mayBeInGuest) {
+			continue
+		}
+		for _, in := range a.before {
+			if in.action == f {
+				in.rel = 0
 			}
 		}
 	}
