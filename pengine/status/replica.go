@@ -72,6 +72,11 @@ func (s *bundleSpec) createGuestNode(rep *BundleReplica) (name string) {
 	for _, r := range c.Resources {
 		r.disallow(n)
 	}
+	if c.IsRunByQuorate() {
+		for _, r := range s.r.Children { // Pacemaker probes the bundle's own IP addresses inside the replica
+			r.disallow(n)
+		}
+	}
 	rep.Node = n
 	rep.Child.Allowed = Places{}
 	rep.Child.Allowed.put(n,
