@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// replicaOn returns the history of a running replica of the bundle "web".
+func replicaOn(number, host, holder string) string {
+	return strings.NewReplacer("#", number, "HOST", host, "HOLDER", holder).Replace(
+		`xml status <node_state id="web-#" uname="web-#" remote_node="true" in_ccm="true" absent="false"/>
+xml web-# <transient_attributes id="t#"><instance_attributes id="i#"><nvpair id="v#" name="master-p" value="5"/></instance_attributes></transient_attributes>
+ran HOST web-podman-# start provider=heartbeat type=podman
+ran HOLDER web-# start type=remote container=web-podman-#
+ran web-# p start
+`)
+}
+
+const webBundle = "bundle web podman.image=i network.control-port=9999\n  primitive p\n"
+
+// No fence device knows a guest node, so a request to fence one would fail forever.
+func TestGuestThatHostsReplicaIsFencedOnlyThroughItsContainer(t *testing.T) {
+	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
+	for name, c := range map[string]struct{ text, want, other string }{
+		"stonith-action=off": {"option stonith-action=off", "stonith-g-reboot@g", "stonith-g-off"},
+		"the container cannot restart": {
+			`xml vm-meta <nvpair id="role" name="target-role" value="Stopped"/>`, "stonith-g-off@g", "stonith-g-reboot",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleBundle(t, "lost", text+c.text)
+			w.checkAbsent(t, c.other)
+			w.checkOrder(t, "vm_stop_0@", c.want)
+			w.checkOrder(t, c.want, "web-podman-0_start_0@n2")
+		})
+	}
+}
+
+// The replica is fenced by stopping its container, which needs the connection to the remote node.
+func TestConnectionDoesNotWaitForTheFencingOfReplicaBehindIt(t *testing.T) {
+	for name, config := range map[string]string{
+		"the connection requires fencing":   "defaults requires=fencing\n",
+		"its prerequisite requires fencing": "primitive net\norder o net far\nran n1 net start\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			text := "primitive far ocf:pacemaker:remote\n" + webBundle + runningRemote + config + replicaOn("0", "far", "n1")
+			w := scheduleBundle(t, "lost", strings.Replace(text, `<lrm id="far"/>`, "", 1))
+			w.checkOrder(t, "stonith-n1-reboot@n1", "far_start_0@n2")
+			w.checkOrder(t, "far_start_0@n2", "web-podman-0_stop_0@far")
+			w.checkOrder(t, "web-podman-0_stop_0@far", "stonith-web-0-reboot@web-0")
+		})
+	}
+}
+
+// The container stops only after its dependent resource, which needs the connection to the remote node.
+func TestConnectionDoesNotWaitForTheFencingOfGuestThatWaitsForIt(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "lost", `primitive far ocf:pacemaker:remote
+primitive vm meta.remote-node=g
+primitive net
+primitive app
+primitive inner
+location l1 net n2 100
+location l2 inner n2 100
+order o1 net far
+order o2 vm app
+`+strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+runningGuest+`ran n1 net start
+ran g net monitor rc=7
+ran g inner start
+ran far app start`)
+	w.checkOrder(t, "far_start_0@n2", "app_stop_0@far")
+	w.checkOrder(t, "stonith-g-reboot@g", "inner_start_0@n2")
+}
+
+func TestResourcesInGuestThatCannotBeFencedAreBlocked(t *testing.T) {
+	const (
+		config = "primitive vm meta.remote-node=g meta.maintenance=true\nprimitive p\n"
+		fenced = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="true" absent="false"/>` + "\n"
+	)
+	w := scheduleOnTwoNodes(t, "offline", config+fenced+"ran g p start")
+	w.checkAbsent(t, "p_st")
+}
+
+func TestAddressOfReplicaIsNotProbedInsideReplica(t *testing.T) {
+	text := strings.Replace(webBundle, "control-port=9999", "ip-range-start=192.0.2.1", 1) +
+		`xml nodes <node id="web-0" uname="web-0" type="remote"/>` + "\n" +
+		"ran n1 web-ip-192.0.2.1 start provider=heartbeat type=IPaddr2\n" + replicaOn("0", "n1", "n1")
+	scheduleBundle(t, "", text).checkAbsent(t, "web-ip-192.0.2.1_monitor_0@web-0")
+}
