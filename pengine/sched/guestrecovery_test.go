@@ -19,7 +19,13 @@ ran web-# p start
 `)
 }
 
-const webBundle = "bundle web podman.image=i network.control-port=9999\n  primitive p\n"
+const (
+	webBundle      = "bundle web podman.image=i network.control-port=9999\n  primitive p\n"
+	promotedBundle = `bundle web podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
+  primitive p
+defaults resource-stickiness=100
+`
+)
 
 // No fence device knows a guest node, so a request to fence one would fail forever.
 func TestGuestThatHostsReplicaIsFencedOnlyThroughItsContainer(t *testing.T) {
@@ -72,6 +78,61 @@ ran g inner start
 ran far app start`)
 	w.checkOrder(t, "far_start_0@n2", "app_stop_0@far")
 	w.checkOrder(t, "stonith-g-reboot@g", "inner_start_0@n2")
+}
+
+func TestPromotionWaitsForPromotedReplicaThatCannotBeFenced(t *testing.T) {
+	const (
+		failed      = "ran n1 web-podman-1 monitor interval=60s rc=1\n"
+		unreachable = "ran n1 web-1 monitor interval=30s rc=1\n"
+		blocked     = "ran n1 web-1 stop\nran n1 web-podman-1 stop rc=1\n"
+	)
+	running := promotedBundle + replicaOn("0", "n2", "n2") + replicaOn("1", "n1", "n1") + "ran web-1 p promote\n"
+	for name, c := range map[string]struct{ n1, text string }{
+		"its stop is blocked":                        {"", "op-defaults on-fail=block\n" + blocked},
+		"it failed with on-fail=block":               {"", "op-defaults on-fail=block\n" + failed},
+		"it failed on a host in maintenance":         {"attr.maintenance=true", failed},
+		"it is unreachable on a host in maintenance": {"attr.maintenance=true", unreachable},
+	} {
+		for _, requires := range []string{"fencing", "quorum"} {
+			t.Run(name+" and it requires "+requires, func(t *testing.T) {
+				scheduleBundle(t, c.n1, running+"defaults requires="+requires+"\n"+c.text).checkAbsent(t, "p_promote_0@web-0")
+			})
+		}
+	}
+}
+
+// The whole cluster was restarted in maintenance mode. The probes on the cluster nodes have finished.
+func TestDependentKeepsRunningUntilItsPrerequisiteIsProbed(t *testing.T) {
+	const (
+		app        = "primitive app\nran n2 app start\nran n1 app monitor rc=7\n"
+		clone      = "clone web meta.promotable=true\n  primitive p\nran n1 p start\nran n2 p start\n"
+		ordered    = "order o web app first-action=promote then-action=start\n"
+		containers = "ran n1 web-podman-0 start provider=heartbeat type=podman\nran n2 web-podman-1 start provider=heartbeat type=podman\n"
+		remote     = "primitive far ocf:pacemaker:remote\n" + `xml nodes <node id="far" uname="far" type="remote"/>` + "\n"
+		guest      = "primitive vm meta.remote-node=g\nran n1 vm start\n"
+	)
+	for name, c := range map[string]struct{ text, probe string }{
+		"in a replica":     {promotedBundle + containers + ordered, "p:0_monitor_0@web-0"},
+		"beside a replica": {promotedBundle + containers + "colocation k app web INFINITY with-rsc-role=Promoted\n", "p:1_monitor_0@web-1"},
+		"on a remote node": {clone + remote + ordered, "p:2_monitor_0@far"},
+		"in a guest":       {clone + guest + ordered, "p:2_monitor_0@g"},
+	} {
+		t.Run(name, func(t *testing.T) { scheduleBundle(t, "", app+c.text).checkOrder(t, c.probe, "app_stop_0@n2") })
+	}
+}
+
+func TestUrgentStopDoesNotWaitForProbesInReplica(t *testing.T) {
+	const text = webBundle + `primitive app
+order o web app
+ran n1 web-podman-0 start provider=heartbeat type=podman
+ran n2 app start
+`
+	for name, cause := range map[string]string{"ticket": "ticket t app T\ngranted T false", "quorum": "quorum 0"} {
+		w := scheduleBundle(t, "", text+cause)
+		if _, stops := w["app_stop_0@n2"]; !stops || w.waits("app_stop_0@n2", "web-0_start_0@n1", map[string]bool{}) {
+			t.Errorf("without its %s, app does not stop at once: %v", name, w)
+		}
+	}
 }
 
 func TestResourcesInGuestThatCannotBeFencedAreBlocked(t *testing.T) {

@@ -121,6 +121,7 @@ func runStages(
 		s.awaitRelatedProbes,
 		s.awaitHiddenDependents,
 		s.awaitRemotePrerequisites,
+		s.probeBeforeStoppingDependents,
 		s.keepRemovedNodesKnown,
 		s.replanPostponedChanges,
 		s.makeGraph,

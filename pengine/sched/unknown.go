@@ -33,7 +33,7 @@ func (s *scheduler) awaitRelatedProbes() {
 	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return
 	}
-	sets := s.relatedSets()
+	sets := s.relatedSets(func(*rsc) bool { return true })
 	open := map[*status.Resource][]*action{}
 	for _, probe := range probes {
 		set := sets.find(probe.rsc)
@@ -106,11 +106,14 @@ func (f resourceSets) join(a, b *rsc) {
 	}
 }
 
-// relatedSets groups the resources that are connected by orderings or colocations.
-func (s *scheduler) relatedSets() resourceSets {
+// relatedSets groups the resources that are connected by orderings or colocations. It follows an
+// ordering only if counts returns true for both of its resources.
+func (s *scheduler) relatedSets(counts func(*rsc) bool) resourceSets {
 	sets := resourceSets{}
 	for _, o := range s.orderings {
-		sets.join(o.first, o.then)
+		if o.first != nil && o.then != nil && counts(o.first) && counts(o.then) {
+			sets.join(o.first, o.then)
+		}
 	}
 	var colocated func(list []*rsc)
 	colocated = func(list []*rsc) {
