@@ -105,18 +105,22 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	for _, n := range cfg.Nodes {
 		core.Nodes = append(core.Nodes, uint32(n.ID))
 	}
-	cfg.Device.Failover = core.Failover()
-	if core.Failover() > cfg.Device.SyncTimeout {
-		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
-			"failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
-	}
 	if d.Heuristics.Mode == "" || d.Heuristics.Mode == "off" || d.Heuristics.Mode == "no" || d.Heuristics.Mode == "0" {
 		checks = &heuristics.Runner{Log: s.Log}
+	}
+	checkLimit := d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2)
+	cfg.Device.Failover = core.Failover()
+	if len(checks.Checks) > 0 {
+		cfg.Device.Failover += checkLimit // The leader may resign only when its heuristics time out.
+	}
+	if cfg.Device.Failover > cfg.Device.SyncTimeout {
+		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
+			"failover", cfg.Device.Failover, "sync_timeout", cfg.Device.SyncTimeout)
 	}
 	every := d.Heuristics.Interval.Millis(3 * cfg.Device.Timeout)
 	return file.New(file.Config{
 		Core: core, Path: s.Abs(d.Disk.Path), Timeout: cfg.Device.Timeout, Checks: checks, CheckEvery: every,
-		CheckLimit: d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2), Clock: s.Clock, Log: s.Log,
+		CheckLimit: checkLimit, Clock: s.Clock, Log: s.Log,
 	})
 }
 

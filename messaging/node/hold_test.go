@@ -21,6 +21,7 @@ func TestMaximumDeliveryPauseIsPublishedInCmap(t *testing.T) {
 		disk + "}\n":                     "8308",
 		disk + "sync_timeout: 7000\n}\n": "7000",
 		net + "heuristics {\nmode: sync\nexec_true: /bin/true\n}\n}\n": "18000",
+		disk + "heuristics {\nmode: on\nexec_true: /bin/true\n}\n}\n":  "13308",
 	} {
 		text := strings.Replace(confText(9, 2, ""), "corosync_votequorum\n", "corosync_votequorum\n"+lines, 1)
 		s := newTestSource(t, t.TempDir(), "node1", text, 1)

@@ -61,6 +61,9 @@ type Ring struct {
 	Rep     uint32
 	Seq     uint64
 	Members []uint32
+	// Checking is set if the heuristics are being run for this ring. Until the next [Checked] event,
+	// the node neither claims the leadership nor gives the vote to the ring.
+	Checking bool
 }
 
 // A Stalled event reports that the node is in no ring and cannot form one. The node stops writing
@@ -202,7 +205,7 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 		c.vote(false)
 		c.known, c.leading, c.claimed = false, false, 0
 	case *Checked:
-		c.pass = ev.Pass
+		c.pass, c.ring.Checking = ev.Pass, false
 	case *Read:
 		c.onRead(ev)
 	case *Wrote:
@@ -218,16 +221,29 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 // result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	// After a ring change, a node keeps its old quorum until it learns whether the new ring has the
-	// disk's vote. That is safe only while the node reads the disk often enough to notice a new
-	// leader, so the wait has a deadline too.
+	// disk's vote, so the wait has a deadline too.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
-	case c.cast, waits && c.leading:
-		return c.trustedUntil(), true
+	case !c.cast && !waits:
+		return 0, false
+	case c.leading:
+		return c.until, true
 	case waits:
-		return c.lastRead + 2*c.cfg.maxIOTime(), true
+		return c.earliestTakeover(), true
 	}
-	return 0, false
+	return min(c.trustedUntil(), c.earliestTakeover()), true
+}
+
+// earliestTakeover returns the earliest time at which a node of another partition can become the
+// leader. A claim must stay on the disk for 2D, and was written after the last read that did not
+// show it.
+func (c *Core) earliestTakeover() time.Duration {
+	unclaimedAt, r := c.lastRead, &c.leader.rec
+	isClaim := c.leader.ok && !r.Lead && r.Node != 0
+	if isClaim && c.index >= 0 && !r.Members.has(c.index) && !slices.Contains(c.ring.Members, r.Node) {
+		unclaimedAt = c.leader.trusted
+	}
+	return unclaimedAt + 2*c.cfg.maxIOTime()
 }
 
 // trustedUntil returns the time until which this node trusts the current leader.
@@ -377,7 +393,7 @@ func (c *Core) updateLeadership(started time.Duration) {
 
 // renew rewrites the leader block to extend the lease.
 func (c *Core) renew() {
-	if !c.mayBeOutnumberedSoon() {
+	if !c.ring.Checking && !c.mayBeOutnumberedSoon() {
 		c.chosen = c.ring
 	}
 	r := c.nextRecord(kindLeader)
@@ -453,7 +469,7 @@ func (c *Core) mayBeOutnumberedSoon() bool {
 // node whose heuristics pass.
 func (c *Core) shouldLead() bool {
 	own := c.toBitmap(c.ring.Members)
-	if !c.pass || !own.has(c.index) || c.isOutnumbered() {
+	if !c.pass || c.ring.Checking || !own.has(c.index) || c.isOutnumbered() {
 		return false
 	}
 	for i := range c.index {

@@ -31,6 +31,7 @@
 //
 // A leader steps down if its heuristics fail or if the disk shows a larger partition
 // than its own. After a split, it gives no vote to its new ring while the other nodes may
-// still form a larger partition. The leader also lists the nodes that have stopped writing their slots.
+// still form a larger partition, or before its heuristics have passed in that ring.
+// The leader also lists the nodes that have stopped writing their slots.
 // They are evicted and have no vote until the leader sees them write again.
 package disk

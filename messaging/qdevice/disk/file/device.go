@@ -34,7 +34,8 @@ type Config struct {
 	// the vote every Timeout/2.
 	Timeout time.Duration
 	// The Checks field lists the heuristics. CheckEvery is the time between two runs, and
-	// CheckLimit is the timeout of a run. If the list is empty, the heuristics count as passed.
+	// CheckLimit is the timeout of a run. They also run after each membership change. If the list is
+	// empty, the heuristics count as passed.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock
@@ -60,6 +61,10 @@ type Device struct {
 	poll engine.Poll
 	ring messaging.RingID
 	vote *disk.Vote
+	// The checked channel carries the results of the heuristics. Each ring has its own channel, so
+	// that a run that began before a membership change cannot answer for the new ring.
+	checked    chan bool
+	stopChecks context.CancelFunc
 }
 
 var _ engine.Arbiter = (*Device)(nil)
@@ -114,7 +119,6 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 	d.poll = poll
 	// The disk may hang forever, so Run does not wait for this goroutine.
 	go d.runIO(ctx)
-	d.wg.Go(func() { d.checkPeriodically(ctx) })
 	defer d.wg.Wait()
 	due := d.cfg.Clock.NewTimer(time.Hour)
 	defer due.Stop()
@@ -133,6 +137,8 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 			if d.vote != nil {
 				d.submitVote(ctx, d.vote)
 			}
+		case pass := <-d.checked:
+			d.step(ctx, &disk.Checked{Pass: pass})
 		case ev := <-d.events:
 			d.step(ctx, ev)
 		}
@@ -157,7 +163,10 @@ func (d *Device) onViewChange(ctx context.Context) {
 		return
 	}
 	d.ring, d.vote = v.Ring, nil
-	ev := &disk.Ring{Rep: uint32(v.Ring.Rep), Seq: v.Ring.Seq}
+	ev := &disk.Ring{Rep: uint32(v.Ring.Rep), Seq: v.Ring.Seq, Checking: len(d.cfg.Checks.Checks) > 0}
+	if ev.Checking {
+		d.restartChecks(ctx)
+	}
 	for _, id := range v.Members {
 		ev.Members = append(ev.Members, uint32(id))
 	}
@@ -283,16 +292,24 @@ func (d *Device) useDisk(ctx context.Context) error {
 	return nil
 }
 
-// checkPeriodically runs the heuristics periodically.
-func (d *Device) checkPeriodically(ctx context.Context) {
-	if len(d.cfg.Checks.Checks) == 0 {
-		return
+// restartChecks cancels any run of the heuristics, and runs them now and then periodically.
+func (d *Device) restartChecks(ctx context.Context) {
+	if d.stopChecks != nil {
+		d.stopChecks()
 	}
-	for ctx.Err() == nil {
-		pass := d.cfg.Checks.Run(ctx, d.cfg.CheckLimit)
-		d.post(ctx, &disk.Checked{Pass: pass})
-		d.sleep(ctx, d.cfg.CheckEvery)
-	}
+	ctx, cancel := context.WithCancel(ctx)
+	checked := make(chan bool)
+	d.checked, d.stopChecks = checked, cancel
+	d.wg.Go(func() {
+		defer cancel()
+		for ctx.Err() == nil {
+			select {
+			case checked <- d.cfg.Checks.Run(ctx, d.cfg.CheckLimit):
+				d.sleep(ctx, d.cfg.CheckEvery)
+			case <-ctx.Done():
+			}
+		}
+	})
 }
 
 // Entries returns the device's cmap entries under runtime.qdevice, for the status tool.

@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// killLeaderOfHalf splits four nodes into two halves, and then kills the leader while it renews its
+// lease. It returns that write, which has not reached the disk.
+func (w *simulation) killLeaderOfHalf() *Write {
+	w.calm = true
+	w.populate(4)
+	leader := w.nodes[0]
+	w.run(2 * leader.core.cfg.Failover())
+	w.sides, w.seq = []int{0, 0, 1, 1}, w.seq+1
+	for i := range w.nodes {
+		w.announceRing(i)
+	}
+	w.run(time.Second)
+	for leader.doing == nil || !leader.doing.lead {
+		w.run(tick)
+	}
+	w.late = slices.DeleteFunc(w.late, func(l pendingWrite) bool { return l.w == leader.doing })
+	leader.dead = true
+	return leader.doing
+}
+
+func (w *simulation) runUntil(done func() bool) {
+	for !done() {
+		if w.run(tick); w.now > time.Minute {
+			w.t.Fatalf("seed %d: timed out: %v", w.seed, w.describe())
+		}
+	}
+}
+
+// A node keeps the quorum of its previous ring until it has the disk's answer for the new ring. It
+// must have that answer before another partition uses the vote.
+func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
+	runSeeds(t, 20, func(w *simulation) {
+		w.killLeaderOfHalf()
+		waiting, next := w.nodes[1], w.nodes[2]
+		w.sides[1] = 2
+		w.announceRing(1)
+		w.runUntil(func() bool { return next.cast })
+		if !waiting.core.decided || waiting.cast {
+			t.Fatalf("seed %d: the node still waits: %v", w.seed, w.describe())
+		}
+	})
+}
+
+// A dead leader's last write reaches the disk just before another partition's claim. A follower of
+// the dead leader sees that write, and then its disk hangs, so that it never sees the claim.
+func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
+	runSeeds(t, 20, func(w *simulation) {
+		late := w.killLeaderOfHalf()
+		reader, next := w.nodes[1], w.nodes[2]
+		w.act(reader, reader.core.Step(w.clock(reader), &Checked{Pass: false}))
+		w.runUntil(func() bool { return next.core.claimed != 0 })
+		copy(w.disk[late.Block*BlockSize:], late.Data)
+		now := w.clock(reader)
+		w.act(reader, reader.core.Step(now, &Read{Start: now, Blocks: slices.Clone(w.disk)}))
+		reader.next = time.Hour
+		w.runUntil(func() bool { return next.cast })
+	})
+}
