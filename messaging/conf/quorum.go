@@ -258,6 +258,8 @@ func (b *builder) checkQuorum() {
 		if len(c.Nodes) == 0 {
 			b.warn(b.lineOf("quorum", "totem"), "no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
 				"add a quorum section with provider: corosync_votequorum and expected_votes")
+		} else {
+			b.warnOfSecondQuorum() // with a nodelist, votes are counted even without a provider
 		}
 		return
 	case "corosync_votequorum":

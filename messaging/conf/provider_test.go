@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package conf
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// With a nodelist, the quorum settings take effect even if no provider is named.
+func TestSecondQuorumDrawsWarningWithoutProvider(t *testing.T) {
+	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nexpected_votes: 2\n}\nnodelist {\n"
+	for id := 1; id <= 4; id++ {
+		text += fmt.Sprintf("node {\nnodeid: %d\nname: node%d\nring0_addr: 192.0.2.%d\n}\n", id, id, id)
+	}
+	c, err := Read("corosync.conf", []byte(text+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if q := c.Voting(1); q.Off || q.ExpectedVotes != 2 {
+		t.Fatalf("the setting has no effect: %+v", q)
+	}
+	if warnings := fmt.Sprint(c.Warnings); !strings.Contains(warnings, "allows two quorate partitions") {
+		t.Errorf("warnings: %s", warnings)
+	}
+}
