@@ -49,19 +49,34 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// withdrawIfStalled withdraws this node from arbitration if it has had no ring for the device's
-// timeout because its disk does not store the ring number. The node would otherwise keep reporting
-// its last ring, and the device would never give its vote to the ring that the other nodes formed.
+// minStallLimit is the shortest time that a node without a quorum device keeps its quorum while it
+// waits for its disk.
+const minStallLimit = 10 * time.Second
+
+// stallLimit returns how long this node may be without a ring before it counts as stalled.
+func (e *Engine) stallLimit() time.Duration {
+	if e.cfg.Device.Arbiter != nil {
+		return e.cfg.Device.Timeout
+	}
+	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
+}
+
+// withdrawIfStalled gives up quorum and withdraws from arbitration if this node has had no ring for
+// too long because its disk does not store the ring number. The node would otherwise keep the quorum
+// of its last ring, and the device would never give its vote to the ring that the other nodes formed.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
 	switch {
 	case !waitsForDisk || e.core.State() == totem.Operational:
 		a.inRing = now
-	case e.cfg.Device.Arbiter != nil && !a.stalled && now-a.inRing >= e.cfg.Device.Timeout:
-		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; withdrawing from the quorum device",
-			"for", e.cfg.Device.Timeout)
-		a.stalled = true
+	case !a.stalled && now-a.inRing >= e.stallLimit():
+		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; it gives up quorum and any device's vote",
+			"for", e.stallLimit())
+		a.stalled, a.denied = true, true
+		if len(e.countedSet) > 0 {
+			e.publishView()
+		}
 		e.notifyArbiter()
 	}
 }
@@ -86,6 +101,7 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 		a.stop = nil
 	}
 	e.cfg.Device = d
+	a.unregistered = a.unregistered && d.Arbiter != nil && e.votes.Result().Device.Name == ""
 	if a.start != nil {
 		a.start()
 	}
@@ -94,14 +110,14 @@ func (e *Engine) reconfigureVotes(q quorum.Config, d DeviceConfig) {
 
 // onDeviceVote applies the device's vote.
 func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
+	if !cast {
+		e.denyPreviousView(ring)
+	}
 	if ring != e.ring {
 		return
 	}
 	a := &e.arbitration
 	e.expectVoteWithin(e.cfg.Device.Timeout)
-	if !cast {
-		e.denyPreviousView()
-	}
 	if a.holding {
 		e.votes.DeviceAnswered(cast) // votes are not counted until all sync messages have arrived
 		a.needsDevice = false
@@ -123,11 +139,14 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 
 // denyPreviousView withdraws quorum while a new ring is synchronizing. During that time, clients
 // still see the previous ring's quorum view, so the method marks that view as inquorate. The engine
-// calls it when this node lacks the quorum device's vote. It does nothing if neither the previous
-// ring nor the new ring needs that vote for quorum.
-func (e *Engine) denyPreviousView() {
-	if e.countedRing != e.ring && (e.votes.DeviceDecides(e.ringSet) || e.votes.DeviceDecides(e.countedSet)) {
-		e.arbitration.denied = true
+// calls it when the quorum device denies its vote to the given ring. It does nothing unless the view
+// or the extension of its lease depends on the vote, or the given ring is the new ring and needs it.
+func (e *Engine) denyPreviousView(ring messaging.RingID) {
+	a := &e.arbitration
+	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil
+	if e.countedRing != e.ring && (viewDepends || ring == e.ring && e.votes.DeviceDecides(e.ringSet)) {
+		a.denied = true
+		e.publishView()
 	}
 }
 

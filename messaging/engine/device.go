@@ -32,8 +32,9 @@ type Arbiter interface {
 }
 
 // A Poll function passes the quorum device's decision to the engine. The cast parameter is true if
-// this node has the device's vote. The engine applies the decision before the call returns, but
-// ignores a decision for any ring other than the current ring.
+// this node has the device's vote. The engine applies the decision before the call returns. It ignores
+// a grant for any ring other than the current ring. A withdrawal for an earlier ring ends any quorum
+// that this node still has because of the vote.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -45,8 +46,9 @@ type ArbiterView struct {
 	Nodes    []messaging.NodeID // all configured nodes
 	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
-	// Stalled is true if the node is in no ring and cannot form one. The device must then withdraw
-	// from arbitration until the Ring field changes, so that the other nodes can get its vote.
+	// Stalled is true if the node cannot use the vote, because it cannot form a ring or the device has
+	// been unregistered. The device must then withdraw from arbitration, so that the other nodes can
+	// get its vote. The field does not become false before the Ring field changes.
 	Stalled bool
 }
 
@@ -83,7 +85,7 @@ type arbitration struct {
 	device      clock.Timer  // fires if the device stops polling
 	start       func()       // starts the configured device
 	stop        context.CancelFunc
-	denied      bool // quorum is withheld because the device refused its vote or our sync message was rejected
+	denied      bool // the view is inquorate: the device refused its vote, the node stalled, or its sync message was rejected
 	holding     bool // this node's sync message is being delayed
 	lost        bool // a member has dropped out without sending a leave message
 	needsDevice bool // the sync message is waiting for the device
@@ -99,6 +101,8 @@ type arbitration struct {
 	// one. For the stalled field, see ArbiterView.Stalled.
 	inRing  time.Duration
 	stalled bool
+	// The unregistered flag is set once an administrator has removed the running device's vote.
+	unregistered bool
 	// decisive points to the quorum device while the published quorum view depends on the device's
 	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
@@ -274,7 +278,7 @@ func (e *Engine) notifyArbiter() {
 	r := e.votes.Result()
 	v := ArbiterView{
 		Ring: e.ring, Members: slices.Clone(e.ringSet), Quorate: r.Quorate, Expected: r.ExpectedVotes,
-		WaitForAll: slices.Contains(r.Flags, "WaitForAll"), Stalled: e.arbitration.stalled,
+		WaitForAll: slices.Contains(r.Flags, "WaitForAll"), Stalled: e.arbitration.stalled || e.arbitration.unregistered,
 	}
 	for _, n := range e.cfg.Nodes {
 		v.Nodes = append(v.Nodes, n.ID)
@@ -315,7 +319,10 @@ func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	if b.e.cfg.Device.Arbiter == nil {
 		return fmt.Errorf("%w: there is no quorum device", messaging.ErrInvalid)
 	}
-	return b.e.call(ctx, func() { b.e.handleQuorumActions(b.e.votes.Unregister()) })
+	return b.e.call(ctx, func() {
+		b.e.arbitration.unregistered = true
+		b.e.handleQuorumActions(b.e.votes.Unregister())
+	})
 }
 
 // appendDeviceEntries adds the quorum device's cmap keys to a list. It adds only keys that start

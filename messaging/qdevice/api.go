@@ -68,8 +68,8 @@ type Ring struct {
 	Members []uint32
 }
 
-// A Stalled event reports that the node is in no ring and cannot form one. The client disconnects
-// until the next [Ring] event, because the server decides nothing while a report is outdated.
+// A Stalled event reports that the node cannot use the vote, for example because it cannot form a
+// ring. The client disconnects until the next [Ring] event, so that other nodes can get the vote.
 type Stalled struct{}
 
 // A Quorum event reports the node's quorum state.

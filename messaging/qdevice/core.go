@@ -39,7 +39,7 @@ type Core struct {
 	ring         qnet.RingID
 	members      []uint32
 	known        bool // the node has a ring
-	stalled      bool // the node cannot form a ring
+	stalled      bool // the node has withdrawn from arbitration
 	ringReported bool // the ring has been reported to the server
 	cast         bool
 	decided      bool // a Vote has been emitted for this ring
@@ -69,7 +69,7 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	case *Stalled:
 		c.stalled = true
 		if c.phase != idle {
-			c.hangUp("this node cannot form a ring")
+			c.hangUp("this node has withdrawn from arbitration")
 		}
 	case *Quorum:
 		c.onQuorum(ev)

@@ -51,17 +51,17 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// applyServerVote applies the vote in a message from the server, if the vote is for the current
-// ring.
+// applyServerVote applies the vote in a message from the server. A grant counts only for the current
+// ring. A withdrawal also counts for an earlier ring, because the node keeps the quorum of that ring
+// until the current ring has an answer.
 func (c *Core) applyServerVote(m *qnet.Message) {
-	if !c.ringReported || !m.Ring.Set || m.Ring.Value != c.ring {
-		return
-	}
-	switch m.Vote {
-	case qnet.Ack:
-		c.setVote(true)
-	case qnet.Nack:
-		c.setVote(false)
+	isCurrent := c.ringReported && m.Ring.Value == c.ring
+	switch {
+	case !m.Ring.Set:
+	case isCurrent && (m.Vote == qnet.Ack || m.Vote == qnet.Nack):
+		c.setVote(m.Vote == qnet.Ack)
+	case m.Vote == qnet.Nack && !c.decided:
+		c.emit(&Vote{m.Ring.Value, false})
 	}
 }
 

@@ -1,0 +1,104 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/messaging/engine"
+)
+
+// Nodes 1 and 2 are quorate with the device's vote, and node 2 leaves. Before the device has learned
+// of the new ring, it withdraws the vote from the old ring in order to give it to another partition.
+func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
+		l := votingLab(t, 3, "lease: 20000\n"+lmsDevice, func(c *engine.Config) { c.Device.Arbiter = devices[c.Self] })
+		l.Stop(3)
+		time.Sleep(time.Second)
+		devices[1].vote(t, true)
+		previous := devices[1].view.Load().Ring
+		l.Stop(2)
+		time.Sleep(time.Second)
+		if !isQuorate(t, l, 1) {
+			t.Fatal("node 1 does not wait for the device")
+		}
+		if err := (*devices[1].poll.Load())(t.Context(), previous, false); err != nil {
+			t.Fatal(err)
+		}
+		if isQuorate(t, l, 1) {
+			t.Error("node 1 keeps the quorum that the withdrawn vote gave it")
+		}
+	})
+}
+
+// The previous ring had all nodes and did not need the device. A late report that it lacks the vote
+// says nothing about the new ring, and must not interrupt quorum.
+func TestQuorumLastsIfPreviousRingDidNotNeedWithdrawnVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, device := scriptedLab(t, "")
+		previous := device.view.Load().Ring
+		l.Stop(2)
+		time.Sleep(time.Second)
+		if err := (*device.poll.Load())(t.Context(), previous, false); err != nil {
+			t.Fatal(err)
+		}
+		if !isQuorate(t, l, 1) {
+			t.Error("node 1 lost quorum")
+		}
+	})
+}
+
+// The local disk of node 1 hangs, so the other nodes form a quorate ring without it. Node 1 cannot
+// form any ring, and must not keep the quorum of its last one.
+func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
+	for name, options := range map[string]string{"majority": "", "device": lmsDevice} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, store := newWitness(), &hangingStore{resume: make(chan struct{})}
+				l := votingLab(t, 3, options, func(c *engine.Config) {
+					if options != "" {
+						w.attach(c)
+					}
+					if c.Self == 1 {
+						store.RingStore, c.Ring = c.Ring, store
+					}
+				})
+				store.hangs.Store(true)
+				splitInto(l, side{1, 2}, side{3})
+				l.Stop(3)
+				splitInto(l, side{1, 2, 3})
+				l.Start(3)
+				time.Sleep(time.Second)
+				splitInto(l, side{1}, side{2, 3})
+				time.Sleep(time.Minute)
+				if one, two := isQuorate(t, l, 1), isQuorate(t, l, 2); one || !two {
+					t.Errorf("node 1 has quorum: %t, nodes 2 and 3: %t", one, two)
+				}
+				close(store.resume)
+				splitInto(l, side{1, 2, 3})
+				l.AwaitWhole()
+			})
+		})
+	}
+}
+
+// After corosync-quorumtool -f, node 1 ignores the device's vote. It must not win that vote.
+func TestNodeWithUnregisteredDeviceDoesNotTakeTheVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := votingLab(t, 2, lmsDevice, newWitness().attach)
+		if err := l.Nodes[1].Bus.UnregisterDevice(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		splitInto(l, side{1}, side{2})
+		time.Sleep(time.Minute)
+		if one, two := isQuorate(t, l, 1), isQuorate(t, l, 2); one || !two {
+			t.Errorf("node 1 has quorum: %t, node 2: %t", one, two)
+		}
+	})
+}
