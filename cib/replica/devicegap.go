@@ -47,6 +47,15 @@ func needsDevice(view messaging.QuorumView) bool {
 	return view.Quorate && slices.Contains(view.Flags, "Qdevice") && memberVotes(view) < view.Quorum
 }
 
+// replicasNeedDevice reports whether the group counts as a majority although its own votes would not give quorum
+// without the device. With the algorithm lms, a node that has no replica may then be the only one that knows of a
+// revocation, even if the ring needs no device.
+func (c *Core) replicasNeedDevice() bool {
+	view, present := c.ring.view, nodesOf(c.members)
+	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
+	return needsDevice(view) && c.standingIn(c.ring) == standingMajority
+}
+
 // setContinuity changes the state. It saves a snapshot if a grant depends on the state, so that a restart
 // does not forget an interruption.
 func (c *Core) setContinuity(next continuity) {
@@ -97,8 +106,8 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 
 // checkContinuity handles a member's ring report. If the member has regained quorum through the device,
 // all members drop their grants at this position in the message order. That happens before any of them
-// tells a controller that the CIB is current. A quorum that needs no device overlaps every earlier one,
-// so the merge has already ended the revoked grants.
+// tells a controller that the CIB is current. Replicas that have quorum without the device overlap
+// every earlier quorum, so the merge has already ended the revoked grants.
 func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:

@@ -30,8 +30,10 @@ type ringReport struct {
 	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
 	Current bool               `codec:"c,omitempty"` // the sender's hadAllWrites flag; see [freshness]
 
-	NeedsDevice bool `codec:"d,omitempty"` // the ring has quorum only because of a quorum device
+	NeedsDevice bool `codec:"d,omitempty"` // the ring, or a majority of the replicas, has quorum only with a device's vote
 	Interrupted bool `codec:"i,omitempty"` // the sender's status section may have missed a revocation; see [continuity]
+
+	view messaging.QuorumView // the source of this member's own report; it is not sent
 }
 
 // onQuorumView handles a new quorum view.
@@ -42,7 +44,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 			report.Members = append(report.Members, n.ID)
 		}
 	}
-	report.NeedsDevice = needsDevice(view)
+	report.NeedsDevice, report.view = needsDevice(view), view
 	c.ring = &report
 	c.trackContinuity(view)
 	c.lostQuorum = c.lostQuorum || !view.Quorate
@@ -63,6 +65,7 @@ func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
 		report.Current, report.Interrupted = c.fresh.hadAllWrites, c.continuity == interrupted
+		report.NeedsDevice = report.NeedsDevice || c.replicasNeedDevice()
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: &report})
 	}
 }
