@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/exit"
@@ -89,7 +90,7 @@ func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *sta
 	if err != nil {
 		return err
 	}
-	stop := k.runUninterruptibly(func() error { return k.setRole(top, "Stopped") })
+	stop := k.runUninterruptibly(func() error { return k.setRole(top, attrs.StoppedForRestart) })
 	if stop == nil {
 		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
 	}
@@ -144,12 +145,13 @@ func (k *invocation) setRole(r *status.Resource, role string) error {
 	return k.setParameter()
 }
 
-// restoreRole undoes the write of target-role=Stopped to the given nvpair. It leaves the nvpair alone if another
+// restoreRole undoes the restart's write of target-role to the given nvpair. It leaves the nvpair alone if another
 // client has changed its value in the meantime.
 func (k *invocation) restoreRole(p pairPlace) error {
 	req := cib.Request{
-		Op:    cib.OpDelete,
-		XPath: "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(p.id) + "][@value='Stopped']",
+		Op: cib.OpDelete,
+		XPath: "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(p.id) + "]" +
+			"[@value=" + xpath.Literal(attrs.StoppedForRestart) + "]",
 	}
 	if former := document.Get(p.existing, "value"); former != "" && !strings.EqualFold(former, "Stopped") {
 		req.Op, req.Data = cib.OpReplace, document.Compact(p.existing)

@@ -41,6 +41,7 @@ func TestRestartKeepsTargetRoles(t *testing.T) {
 		"a rule that stops it later":   {ruled, "", "Stopped"},
 		"a rule that starts it now":    {strings.NewReplacer("2100", "2000", "Stopped", "Started").Replace(ruled), "", "Started"},
 		"a value is set meanwhile":     {"", "Unpromoted", "Unpromoted"},
+		"it is stopped meanwhile":      {started, "Stopped", "Stopped"},
 		"a value is changed meanwhile": {started, "Unpromoted", "Unpromoted"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cib/schema"
@@ -46,7 +47,7 @@ func (b *builder) restart(s *view.Service) error {
 	if len(s.On) == 0 || s.Unmanaged {
 		return fmt.Errorf("%s cannot be restarted, because it is not running or is unmanaged", s.ID)
 	}
-	return cmp.Or(b.addEditStep(Borrow, setMeta(s.ID, "target-role", "Stopped")), b.addWriteStep(Return, b.first))
+	return cmp.Or(b.addEditStep(Borrow, setMeta(s.ID, "target-role", attrs.StoppedForRestart)), b.addWriteStep(Return, b.first))
 }
 
 func (b *builder) cleanup(s *view.Service) error {
