@@ -4,6 +4,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -154,13 +155,18 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	if operation.VersionOf(root).Epoch != j.epoch && step.Kind != plan.Return && !j.fenced {
 		return ErrOvertaken
 	}
-	base := root
-	if t, ok := trial.Pending(root); ok && (step.Kind == plan.TakeBack || step.Kind == plan.Return && t.ID == j.Trial) {
+	t, pending := trial.Pending(root)
+	base, ownTrial := root, pending && step.Kind == plan.Return && t.ID == j.Trial
+	if ownTrial || pending && step.Kind == plan.TakeBack {
 		base = trial.Without(root)
 	}
 	next, conflicts := step.Change.Apply(base)
 	if len(conflicts) > 0 {
-		return fmt.Errorf("someone else changed %s in the meantime", conflicts[0])
+		conflict := fmt.Errorf("someone else changed %s in the meantime", conflicts[0])
+		if ownTrial {
+			return cmp.Or(endTrial(ctx, j.feed.Store, root), conflict)
+		}
+		return conflict
 	}
 	if span > 0 {
 		if next, err = trial.Begin(root, next, time.Now(), span); err != nil {
@@ -170,6 +176,23 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 		j.Trial = t.ID
 	}
 	j.epoch, err = compareAndSwap(ctx, j.feed.Store, root, next)
+	return err
+}
+
+// endTrial ends the automatic rollback of a temporary change that the job cannot revert as planned. If the rollback
+// stayed pending, it would later overwrite the other client's change. The temporary change is rolled back now if that
+// loses nothing, and is kept otherwise.
+func endTrial(ctx context.Context, store cib.Store, root *etree.Element) error {
+	diff, lost, err := trial.TakeBack(root)
+	if err != nil || len(lost) > 0 {
+		diff, err = trial.Confirm(root)
+	}
+	if err == nil {
+		_, err = sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+	}
+	if isOutdated(err) {
+		return ErrOvertaken
+	}
 	return err
 }
 
