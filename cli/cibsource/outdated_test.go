@@ -64,7 +64,8 @@ func storeWith(t *testing.T, content string) cib.Store {
 	return e
 }
 
-// runOn runs a command line against a daemon, and returns its output and exit code.
+// runOn runs a command line against a daemon, and returns its output and exit code. The line may begin with
+// one environment variable.
 func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 	t.Helper()
 	root, err := os.MkdirTemp("", "cib") //nolint:usetesting // the path of a socket must be short
@@ -92,8 +93,11 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 		tools[tool.Name] = tool.Run
 	}
 	var out bytes.Buffer
-	args := strings.Fields(line)
-	io := &cli.IO{Stdin: strings.NewReader(input), Stdout: &out, Stderr: &out, Env: func(string) string { return "" }, Paths: tree, Tool: args[0]}
+	args, env := strings.Fields(line), map[string]string{}
+	if name, value, ok := strings.Cut(args[0], "="); ok {
+		args, env[name] = args[1:], value
+	}
+	io := &cli.IO{Stdin: strings.NewReader(input), Stdout: &out, Stderr: &out, Env: func(name string) string { return env[name] }, Paths: tree, Tool: args[0]}
 	code := tools[args[0]](ctx, io, args[1:])
 	return out.String(), code
 }

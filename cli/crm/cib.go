@@ -218,7 +218,7 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	}
 	onCluster := *sh
 	onCluster.io, onCluster.session, onCluster.undos = cibsource.Real(sh.io), nil, nil
-	now, err := onCluster.loadCIB(ctx)
+	now, err := onCluster.loadLatestCIB(ctx)
 	if err != nil {
 		return err
 	}
