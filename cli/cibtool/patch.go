@@ -45,8 +45,27 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 		return nil, cibsource.Confirm(ctx, store, "cibadmin")
 	case document.Child(own, "version") == nil && !onlyChangesNodeStates(diff) && deletesMore(own, diff):
 		patch.IgnoreStatusVersion(own, root)
+	case keepsEpochDespiteChange(own):
+		version := document.Child(own, "version")
+		version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
 	}
 	return document.Compact(own), nil
+}
+
+// keepsEpochDespiteChange reports whether a patchset changes the configuration but names a target version with the
+// same epochs as its source. Other clients rely on the epoch to detect such a change.
+func keepsEpochDespiteChange(diff *etree.Element) bool {
+	fromAdmin, fromEpoch, _, hasSource := patch.Source(diff)
+	toAdmin, toEpoch, _, hasTarget := patch.Target(diff)
+	if !hasSource || !hasTarget || fromAdmin != toAdmin || fromEpoch != toEpoch {
+		return false
+	}
+	for change := range document.Children(diff, "change") {
+		if strings.HasPrefix(document.Get(change, "path"), "/cib/configuration") {
+			return true
+		}
+	}
+	return false
 }
 
 // deletesMore reports whether the converted patchset deletes an element that the original does not. It then recreates

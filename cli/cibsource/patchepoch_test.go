@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cibsource_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cli/cibsource"
+)
+
+// The version of an edited dump differs from that of the live CIB only in num_updates. A patchset between the two must
+// still raise the epoch, because other clients rely on it to detect the change.
+func TestPatchThatChangesConfigurationRaisesEpoch(t *testing.T) {
+	store := storeWith(t, `<status><node_state id="1"/></status>`)
+	live, err := cibsource.Read(t.Context(), store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	edited := document.Clone(live)
+	admin, epoch, updates := document.Versions(live)
+	document.SetVersions(edited, admin, epoch, updates-1)
+	document.Add(document.Section(edited, "resources"), "primitive", "id", "db", "class", "lsb", "type", "x")
+	result := runOvertaken(t, store, "cibadmin --patch -p", string(document.Compact(patch.Make(live, edited))))
+	wantText(t, result, `id="db"`, fmt.Sprintf(` epoch="%d"`, epoch))
+}
