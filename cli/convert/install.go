@@ -154,7 +154,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 		return err
 	}
 	defer func() { _ = store.Close() }()
-	old, err := cibsource.Read(ctx, store)
+	old, err := cibsource.ReadLatest(ctx, store, "convert")
 	if err != nil {
 		return err
 	}
