@@ -58,8 +58,10 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		switch {
 		case v.Quorum.Quorate && !c.keptQuorum(cc.Left):
 			c.noteMissedQuorum()
-		case !v.Quorum.Quorate && len(cc.Joined) > 0:
-			v.Fences.NoteMissedQuorum() // A device may answer before the quorum view of the merged ring arrives.
+		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
+			// The new members may have acted for the cluster without this node. A device may answer before the quorum
+			// view of the merged ring arrives.
+			v.Fences.NoteMissedQuorum()
 		}
 	}
 	c.node.NoteReturningMembers(cc)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -49,23 +50,35 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
 }
 
-// IsHearsay reports whether a device's success must not count as proof that an absent node is down. That is the case if
-// it comes from a node other than the DC, and this node has not seen the order. The DC of another partition may send
-// such a result after a merge, and the target may have rebooted and taken over resources since the device acted.
+// IsHearsay reports whether a device's success must not count as proof that its target is down. That is the case if
+// it comes from a node other than the DC, this node has not seen the order, and no boot ID can verify it. The DC of
+// another partition may send such a result after a merge, and the target may have rebooted and taken over resources
+// since the device acted.
 func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
-	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.isPresent(e.Target) {
+	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.canVerify(e) {
 		return false
 	}
 	_, seen := c.Fences.OrderedAt(e.ID)
 	return !seen && !strings.EqualFold(e.Target, c.Cfg.Name)
 }
 
-// canVerify reports whether this node can tell if a successful fencing still holds. If the target is present, its
-// boot ID shows whether it has rebooted. However, nothing shows whether another partition has unfenced it. The target
-// itself always believes the result, because the other nodes rely on it to stop its resources. A result with the Back
-// flag needs no check, because it does not claim that a present target is down.
+// canVerify reports whether this node can tell if a successful fencing still holds. That needs two boot IDs to compare:
+// one in the result, and one from the target's present controller. Remote nodes have neither. Nothing shows whether
+// another partition has unfenced a target that was only cut off.
+//
+// The target itself always believes the result, because the other nodes rely on it to stop its resources. A result
+// with the Back flag needs no check, because it does not claim that a present target is down.
 func (c *Cluster) canVerify(e fencing.Event) bool {
-	return c.isPresent(e.Target) && (e.Back || !c.HasCutOff(e) || strings.EqualFold(e.Target, c.Cfg.Name))
+	n := c.Peers.ByName(e.Target)
+	switch {
+	case n == nil || !n.Online():
+		return false
+	case e.Back || strings.EqualFold(e.Target, c.Cfg.Name):
+		return true
+	}
+	r := c.Record(n)
+	// A result for an unconfirmed node changes nothing, so it is enough that the first result was accepted.
+	return r.Is(nodes.Unconfirmed) || r.Working() && e.BootID != "" && r.LastBoot() != "" && !c.HasCutOff(e)
 }
 
 // isPresent reports whether a node has a controller in the group, or is a remote node that is connected to a member.

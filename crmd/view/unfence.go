@@ -78,11 +78,16 @@ func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 
 func (c *Cluster) ignoresQuorum() bool { return c.Options.Text("no-quorum-policy") == "ignore" }
 
+// MayHaveRivals reports whether two partitions can both be entitled to run resources; see [Cluster.Rival].
+func (c *Cluster) MayHaveRivals() bool {
+	return c.ignoresQuorum() || c.Quorum.Quorate && slices.Contains(c.Quorum.Flags, "2Node")
+}
+
 // Rival returns the name of an absent node whose partition may be running resources at the same
 // time as this partition, or "" if there is none. Two partitions can both be entitled to run
 // resources only with two_node or no-quorum-policy=ignore. Fencing then decides between them.
 func (c *Cluster) Rival() string {
-	if !c.ignoresQuorum() && (!c.Quorum.Quorate || !slices.Contains(c.Quorum.Flags, "2Node")) {
+	if !c.MayHaveRivals() {
 		return ""
 	}
 	listed := document.Section(c.Root, "nodes")
