@@ -58,6 +58,19 @@ func (c *Cluster) IsLeftDisconnected(n *Node) bool {
 	return !n.Connection.Launcher.Is(Managed) && c.runsAfterCleanDisconnect(n)
 }
 
+// keepsResourcesUnconnected reports whether a remote or guest node is disconnected only because its connection is
+// unmanaged. Nothing has failed, so its resources still count as active, even if fencing is disabled.
+func (c *Cluster) keepsResourcesUnconnected(n *Node) bool {
+	conn := n.Connection
+	if conn == nil || conn.Any(Managed|Failed|ConnectFailed) || n.RemoteFenced {
+		return false
+	}
+	if n.IsGuest() {
+		return c.runsAfterCleanDisconnect(n)
+	}
+	return n.RemoteTracked && !n.RemoteAbsent
+}
+
 // markReconnecting makes the cluster reconnect to remote nodes that still run resources although
 // their connection is stopped. This state occurs, for example, while a connection restarts. Without
 // fencing, the scheduler would otherwise ignore such a node's history and start the node's
