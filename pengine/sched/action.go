@@ -356,7 +356,7 @@ func (s *scheduler) updateRunnable(a *action) {
 	case a.is(pseudo):
 	case n == nil:
 		a.clear(runnable)
-	case !a.is(onDC) && !n.Online && (!n.IsGuest() || n.RemoteReset):
+	case !a.is(onDC) && !n.Online && (!n.IsGuest() || n.RemoteReset) && !a.keepsRoleUnattended():
 		a.clear(runnable)
 		if r.Is(status.Managed) && a.task == taskStop && !n.Unclean {
 			s.fenceNode(n, "stop is unrunnable", false)

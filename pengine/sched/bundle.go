@@ -137,7 +137,12 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	host := rep.container.node()
 	rep.Host = host
 	if rep.remote != nil {
-		if host != nil && host.Remote && s.of[host.Connection] != nil {
+		switch holder := rep.remote.CurrentNode(); {
+		case host == nil || !host.Remote || s.of[host.Connection] == nil:
+		case holder != nil && s.runsUnattended(host):
+			// The host has no connection to follow, and the replica's own connection still works.
+			rep.remote.adjustScore(holder, infinity, s.cause(CauseContainer, "", rep.container))
+		default:
 			s.newColocation(colocation{
 				id: "#replica-remote-with-host-remote", score: infinity, dependent: rep.remote,
 				primary: s.of[host.Connection], influence: true,

@@ -218,6 +218,9 @@ func migrationAsStop(task string) string {
 }
 
 func (s *scheduler) orderOnRemote(a *action, conn *rsc) {
+	if a.keepsRoleUnattended() {
+		return
+	}
 	state := s.remoteState(a.node)
 	switch migrationAsStop(a.task) {
 	case taskStart, taskPromote:
@@ -272,8 +275,13 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 		if a.rsc.activeOn(a.node) && s.c.IsLeftDisconnected(a.node) {
 			return // the resource keeps running without the connection, and so may its dependents
 		}
-		orderAfterStart(l, a, relFirstImpliesThen)
-		orderAfterStart(conn, a, 0)
+		unattended := a.keepsRoleUnattended()
+		if !unattended || l.Is(status.Managed) {
+			orderAfterStart(l, a, relFirstImpliesThen)
+		}
+		if !unattended {
+			orderAfterStart(conn, a, 0)
+		}
 	case taskStop, taskDemote:
 		if a.node.Reconnecting {
 			orderAfterStart(conn, a, 0)

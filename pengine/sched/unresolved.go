@@ -55,6 +55,7 @@ func (s *scheduler) updateWithheldActions() bool {
 	}
 	before := len(s.withheld)
 	s.withholdSurplusPromotions()
+	s.withholdDependentsOfUnattended()
 	var needs requirements
 	for _, n := range s.nodes {
 		if !s.c.Options.FencingEnabled || n.NoProbes || !s.mayRunUnseen(n) {

@@ -1,0 +1,90 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file handles remote and guest nodes that have no connection, and get none, because the connection is
+// unmanaged. The resources on such a node keep running, so their dependents keep running too. No dependent is
+// started or promoted, because nothing confirms that the node's history is still true.
+//
+// Pacemaker stops the dependents. For compatibility, so does the scheduler for a CIB that comes from Pacemaker.
+
+// runsUnattended reports whether n is a remote or guest node that has not failed, but whose unmanaged connection
+// has no working holder.
+func (s *scheduler) runsUnattended(n *node) bool {
+	conn := n.Connection
+	if conn == nil || conn.Any(status.Managed|status.Failed) || n.Unclean || n.RemoteReset || n.RemoteFenced {
+		return false
+	}
+	if l := conn.Launcher; l != nil {
+		isLost := func(host *node) bool { return host.Unclean }
+		if l.Is(status.Failed) || len(l.ActiveOn) == 0 || slices.ContainsFunc(l.ActiveOn, isLost) {
+			return false
+		}
+	}
+	return isStranded(n) && s.c.IsRunByQuorate()
+}
+
+// keepsRoleUnattended reports whether a start or promotion merely stands for a role that an unmanaged resource
+// already has on an unattended node. Such an action never runs, so it needs no connection.
+func (a *action) keepsRoleUnattended() bool {
+	r := a.rsc
+	if a.task != taskStart && (a.task != taskPromote || r.Role != status.RolePromoted) {
+		return false
+	}
+	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
+}
+
+// withholdDependentsOfUnattended blocks the starts and promotions that rely on a resource on an unattended node.
+// A guest that was disconnected cleanly, and whose container is unmanaged, is trusted instead.
+func (s *scheduler) withholdDependentsOfUnattended() {
+	for _, n := range s.nodes {
+		if len(n.Running) == 0 || !s.runsUnattended(n) || s.c.IsLeftDisconnected(n) {
+			continue
+		}
+		needs := s.startRequirements()
+		for _, a := range s.actions {
+			if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {
+				continue
+			}
+			if slices.ContainsFunc(needs.of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) {
+				s.withhold([]*action{a}, "resources that depend on a resource on "+n.Name+
+					" are not started or promoted until that node is connected")
+			}
+		}
+	}
+}
+
+// isOnlyProvidedBy reports whether r is a primitive on the unattended node n for which no instance on a reachable
+// node stands in.
+func (r *rsc) isOnlyProvidedBy(n *node) bool {
+	if r.Variant != status.Primitive || !r.activeOn(n) {
+		return false
+	}
+	role := status.RoleStarted
+	if r.Role == status.RolePromoted && r.isNeededPromoted() {
+		role = status.RolePromoted
+	}
+	standsIn := func(k *rsc) bool {
+		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.runsUnattended(k.node()) && k.NextRole >= role && k.canStart()
+	}
+	return !slices.ContainsFunc(r.top().primitives(), standsIn)
+}
+
+// isNeededPromoted reports whether another resource is ordered after the promotion of r's clone or bundle.
+func (r *rsc) isNeededPromoted() bool {
+	top := r.Top(true)
+	for _, o := range r.s.orderings {
+		leaves := o.first != nil && o.first.Top(true) == top && (o.then == nil || o.then.Top(true) != top)
+		if leaves && taskOf(o.firstAction, o.firstKey) == taskPromote {
+			return true
+		}
+	}
+	return false
+}

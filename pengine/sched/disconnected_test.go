@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import "testing"
+
+func TestDependentsOfInstanceOnUnattendedNode(t *testing.T) {
+	const text = `primitive far ocf:pacemaker:remote meta.maintenance=true
+clone c meta.promotable=true
+  primitive p
+primitive app
+location away app far -INFINITY resource-discovery=never
+location home app n2 100
+xml nodes <node id="far" uname="far" type="remote"/>
+xml status <node_state id="far" uname="far" remote_node="true" in_ccm="false" absent="false"/>
+ran n1 far stop
+ran n2 far stop
+ran far p promote
+ran n1 p start
+ran n2 p start
+`
+	const needsPromoted = "order o c app first-action=promote then-action=start\n"
+	t.Run("a running dependent is kept", func(t *testing.T) {
+		scheduleOnTwoNodes(t, "", text+needsPromoted+"ran n2 app start").checkAbsent(t, "app_st")
+	})
+	t.Run("a stopped dependent waits", func(t *testing.T) {
+		scheduleOnTwoNodes(t, "", text+needsPromoted).checkAbsent(t, "app_start")
+	})
+	t.Run("another instance stands in", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, "", text+"order o c app")
+		if _, starts := w["app_start_0@n2"]; !starts {
+			t.Errorf("app does not start in %v", w)
+		}
+	})
+}
+
+func TestDependentsOfBundleOnUnattendedNode(t *testing.T) {
+	text := "primitive far ocf:pacemaker:remote meta.maintenance=true\n" + webBundle + `primitive app
+location away app far -INFINITY resource-discovery=never
+order o web app
+xml nodes <node id="far" uname="far" type="remote"/>
+xml status <node_state id="far" uname="far" remote_node="true" in_ccm="false" absent="false"/>
+ran n1 far stop
+ran n2 far stop
+` + replicaOn("0", "far", "n1")
+	w := scheduleBundle(t, "", text+"ran n2 app start")
+	w.checkAbsent(t, "app_st")
+	w.checkAbsent(t, "p_st")
+	scheduleBundle(t, "", text).checkAbsent(t, "app_start")
+}
