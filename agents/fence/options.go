@@ -40,7 +40,8 @@ type Options struct {
 	HostArgument string
 	HostMap      map[string]string // maps lower-case node names to ports
 	HostList     []string
-	// HostCheck is empty if pcmk_host_check is not set. See [Options.Check].
+	// HostCheck is usually empty if pcmk_host_check is not set. It is [StaticList] if the host list or host map is set
+	// but names no node. See [Options.Check].
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
@@ -68,17 +69,8 @@ func ParseOptions(params map[string]string) (Options, error) {
 	bad := func(name string) {
 		errs = append(errs, fmt.Errorf("fence: parameter %s has the invalid value %q", name, params[name]))
 	}
+	o.parseTargets(params, bad)
 	var ok bool
-	if o.HostMap, ok = ParseHostMap(params["pcmk_host_map"]); !ok {
-		bad("pcmk_host_map")
-	}
-	o.HostList = ParseHosts(params["pcmk_host_list"])
-	switch c := HostCheck(strings.ToLower(params["pcmk_host_check"])); c {
-	case "", StaticList, DynamicList, StatusCheck, NoCheck:
-		o.HostCheck = c
-	default:
-		bad("pcmk_host_check")
-	}
 	if v := params["pcmk_action_limit"]; v != "" {
 		if n, ok := value.Int(v); ok && n != 0 && n >= -1 {
 			o.ActionLimit = int(min(n, maxCount))
@@ -100,6 +92,27 @@ func ParseOptions(params map[string]string) (Options, error) {
 		}
 	}
 	return o, errors.Join(errs...)
+}
+
+// parseTargets parses the parameters that say which nodes the device can fence. It calls bad for each invalid one.
+func (o *Options) parseTargets(params map[string]string, bad func(name string)) {
+	hostList, hostMap := strings.TrimSpace(params["pcmk_host_list"]), params["pcmk_host_map"]
+	var ok bool
+	if o.HostMap, ok = ParseHostMap(hostMap); !ok {
+		bad("pcmk_host_map")
+	}
+	o.HostList = splitHosts(hostList)
+	switch c := HostCheck(strings.ToLower(params["pcmk_host_check"])); c {
+	case "", StaticList, DynamicList, StatusCheck, NoCheck:
+		o.HostCheck = c
+	default:
+		bad("pcmk_host_check")
+	}
+	// A restriction that cannot be read must not lift itself. The device might switch off the same machine for every
+	// target.
+	if o.HostCheck == "" && len(o.HostList)+len(o.HostMap) == 0 && strings.TrimSpace(hostList+hostMap) != "" {
+		o.HostCheck = StaticList
+	}
 }
 
 // parsePerAction parses pcmk_ACTION_action, pcmk_ACTION_timeout and pcmk_ACTION_retries.
@@ -157,29 +170,30 @@ func (o *Options) parseDelayBase(v string) bool {
 	return ok
 }
 
-// ParseHosts parses a list of node names. The list comes from the configuration or from an
-// agent's "list" action. Names are separated by commas, semicolons, white space or a
-// literal \n.
+// ParseHosts parses the node names that an agent's "list" action has printed. Names are separated by commas,
+// semicolons, white space or a literal \n.
 //
 // Agents may print aliases after a node name, and the result includes them. The result
 // omits duplicates, the power states "on" and "off", and lines that look like error
 // messages. Each name is cut off at its first invalid character.
 func ParseHosts(s string) []string {
+	lines := slices.DeleteFunc(strings.Split(strings.ReplaceAll(s, `\n`, "\n"), "\n"), func(line string) bool {
+		return strings.Contains(line, "invalid") || strings.Contains(line, "variable")
+	})
+	return slices.DeleteFunc(splitHosts(strings.Join(lines, "\n")), func(name string) bool {
+		return strings.EqualFold(name, "on") || strings.EqualFold(name, "off")
+	})
+}
+
+// splitHosts is like [ParseHosts] for a configured list, which has neither power states nor error messages.
+func splitHosts(s string) []string {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(",; \t\n\r\v\f", r) }
 	seen := map[string]bool{}
 	var names []string
-	for line := range strings.SplitSeq(strings.ReplaceAll(s, `\n`, "\n"), "\n") {
-		if strings.Contains(line, "invalid") || strings.Contains(line, "variable") {
-			continue
-		}
-		for _, f := range strings.FieldsFunc(line, func(r rune) bool {
-			return r == ',' || r == ';' || r == ' ' || r == '\t' || r == '\r' || r == '\v' || r == '\f'
-		}) {
-			f = hostPrefix(f)
-			if f == "" || seen[f] || strings.EqualFold(f, "on") || strings.EqualFold(f, "off") {
-				continue
-			}
-			seen[f] = true
-			names = append(names, f)
+	for _, field := range strings.FieldsFunc(strings.ReplaceAll(s, `\n`, "\n"), isSeparator) {
+		if name := hostPrefix(field); name != "" && !seen[name] {
+			seen[name] = true
+			names = append(names, name)
 		}
 	}
 	return names
