@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package shipped
+
+import "testing"
+
+// A stop removes any valid address that the parser returns. The configured address belongs to instance 0.
+func TestInstanceWithoutAnAddressDoesNotTakeThatOfAnother(t *testing.T) {
+	env := map[string]string{
+		"OCF_RESKEY_ip": "192.0.2.254", "OCF_RESKEY_unique_clone_address": "true",
+		"OCF_RESKEY_CRM_meta_globally_unique": "true", "OCF_RESKEY_CRM_meta_clone": "2",
+	}
+	c := &Call{Getenv: func(name string) string { return env[name] }}
+	if a, err := c.parseAddress(); err == nil || a.ip.IsValid() {
+		t.Errorf("the address is %v, and the error is %v", a.ip, err)
+	}
+}
