@@ -31,7 +31,9 @@ type Instance struct {
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
-// Apply returns op with the instance's agent and parameters. Only the meta-attributes come from op.
+// Apply returns op with the instance's agent and parameters. Only the meta-attributes come from op, except for those
+// that identify an instance of a globally unique clone. Its name has the form ID:NUMBER, and its agent needs that number
+// even after the instance has been removed from the configuration.
 func (i Instance) Apply(op Op) Op {
 	params := map[string]string{}
 	maps.Copy(params, i.Params)
@@ -39,6 +41,9 @@ func (i Instance) Apply(op Op) Op {
 		if isMeta(k) {
 			params[k] = v
 		}
+	}
+	if _, number, unique := strings.Cut(op.Resource, ":"); unique {
+		params["CRM_meta_clone"], params["CRM_meta_globally_unique"] = number, "true"
 	}
 	op.Agent, op.Params = i.Agent, params
 	return op

@@ -5,11 +5,33 @@ package local
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
 )
+
+// underRunningName returns the action with the name under which its instance runs on this machine. That is the action's
+// long ID if the instance was started while its clone was globally unique. An action that needs a certificate keeps
+// its name, because the certificate states that name.
+func (l *machine) underRunningName(a *graph.Action) *graph.Action {
+	if a.Primitive == nil || a.Primitive.LongID == "" || isActivating(a.Operation) || a.Operation == "migrate_to" {
+		return a
+	}
+	active := l.possiblyActive()
+	runs := func(id string) bool {
+		return slices.ContainsFunc(active, func(r *history.Resource) bool { return r.ID == id })
+	}
+	if runs(a.Primitive.ID) || !runs(a.Primitive.LongID) {
+		return a
+	}
+	renamed, primitive := *a, *a.Primitive
+	primitive.ID, renamed.Primitive = primitive.LongID, &primitive
+	return &renamed
+}
 
 // addressInstance returns op with the agent and parameters that the running instance was started with. It changes
 // only stops, demotions and notifications. The configuration may have changed since the start, and with the new

@@ -18,15 +18,16 @@ import (
 	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // invoke executes an action that the DC has ordered.
 func (l *machine) invoke(m *wire.Invoke) {
-	switch a := &m.Action; {
+	switch a := l.underRunningName(&m.Action); {
 	case a.Primitive == nil:
 		l.ack(m.Key, "the action names no resource", cib.Version{})
 	case a.Operation == history.Cancel:
-		l.invokeCancel(m)
+		l.invokeCancel(a, m.Key)
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
@@ -76,20 +77,19 @@ func (l *machine) otherJoinedNodes() []string {
 }
 
 // invokeCancel cancels a recurring operation and removes its record.
-func (l *machine) invokeCancel(m *wire.Invoke) {
-	a := &m.Action
+func (l *machine) invokeCancel(a *graph.Action, key string) {
 	rsc, op, every := a.Primitive.ID, a.Attr("CRM_meta_operation"), history.Millis(a.Attr("CRM_meta_interval"))
 	id := history.OpKey(rsc, op, every)
 	l.cancelOp(rsc, op, every, func(err error, _ int) {
 		if err != nil {
-			l.ack(m.Key, err.Error(), cib.Version{})
+			l.ack(key, err.Error(), cib.Version{})
 			return
 		}
 		l.history.ForgetRecord(rsc, id)
 		if r := l.history.Resource(rsc); r != nil {
 			delete(r.Recurring, id)
 		}
-		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, l.ackAfter(m.Key))
+		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, rsc, id)}, l.ackAfter(key))
 	})
 }
 

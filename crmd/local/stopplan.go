@@ -39,8 +39,11 @@ func (l *Node) planStops() {
 	}
 	s.waiting, s.prerequisites = g.Synapses, l.findPrerequisites(host)
 	for _, synapse := range g.Synapses {
-		for _, a := range synapse.Actions {
+		for i, a := range synapse.Actions {
 			s.open[a.ID] = true
+			if m := l.stoppingMachine(a.OnNode); m != nil {
+				synapse.Actions[i] = m.underRunningName(a)
+			}
 		}
 	}
 	l.holdUnplanned(host.Active)
@@ -119,6 +122,15 @@ func (l *Node) describeUnprobed() []selfstop.Resource {
 		}
 	}
 	return list
+}
+
+// stoppingMachine returns the machine of this node, or that of a guest whose resources must be stopped. It returns nil
+// for any other name.
+func (l *Node) stoppingMachine(name string) *machine {
+	if name == l.name {
+		return l.machine
+	}
+	return l.guestToStop(name)
 }
 
 // guestToStop returns the machine of the named guest node if the guest's resources must be stopped before its
