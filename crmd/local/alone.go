@@ -62,13 +62,18 @@ func (l *Node) GroupJoined() {
 // partition will start them. The DC of this partition plans the same stops, but waiting for its
 // plan would delay recovery on the other nodes.
 func (l *Node) QuorumLost() {
-	if l.Root == nil || l.leaving || l.alone || l.Options.Bool("stonith-enabled") || l.Options.Bool("maintenance-mode") ||
-		l.Options.Text("no-quorum-policy") != "stop" || !l.anyActive() {
+	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() {
 		return
 	}
 	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")
 	l.stoppingAfterQuorumLoss = true
 	l.stopAll()
+}
+
+// stopsWithoutQuorum reports whether the configuration makes this node stop its resources itself if it loses quorum.
+func (l *Node) stopsWithoutQuorum() bool {
+	return l.Root != nil && !l.Options.Bool("stonith-enabled") && !l.Options.Bool("maintenance-mode") &&
+		l.Options.Text("no-quorum-policy") == "stop"
 }
 
 // shutDownAlone begins to stop this node's resources if the node is shutting down and no DC can drain it.

@@ -49,13 +49,27 @@ func (l *Node) findExemptions() {
 			l.exemptions[id] = exemptUnmanaged
 		case conf == nil:
 			hasOrphans = true
-		case conf.Is(status.FenceDevice) || !conf.Any(status.NeedsQuorum|status.NeedsFencing|status.NeedsUnfencing):
+		case runsWithoutQuorum(conf):
 			l.exemptions[id] = exemptUntilShutdown
 		}
 	}
 	if hasOrphans {
 		l.exemptOrphans()
 	}
+}
+
+func runsWithoutQuorum(r *status.Resource) bool {
+	return r.Is(status.FenceDevice) || !r.Any(status.NeedsQuorum|status.NeedsFencing|status.NeedsUnfencing)
+}
+
+// needsQuorum reports whether a resource is configured and may run only with quorum.
+func (l *Node) needsQuorum(rsc string) bool {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return false
+	}
+	conf := c.FindResource(status.StripInstance(rsc), status.MatchBasename)
+	return conf != nil && !runsWithoutQuorum(conf)
 }
 
 // exemptOrphans exempts the deleted resources that the scheduler would leave running.

@@ -101,12 +101,14 @@ func (l *machine) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobedResources lists the configured resources that lost their history but may still be active.
-// It omits resources about which this controller has newer information.
+// unprobedResources lists the configured resources that may be active although the history does not show it, because it
+// was lost or because they have just migrated here. It omits resources about which this controller has newer
+// information.
 func (l *Node) unprobedResources() []string {
 	known := l.possiblyActive()
-	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool {
-		return !l.isStray(id) || slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == id })
+	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool { return !l.isStray(id) })
+	names = slices.DeleteFunc(append(names, l.arrivedResources()...), func(id string) bool {
+		return slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == id })
 	})
 	slices.Sort(names)
 	return slices.Compact(names)

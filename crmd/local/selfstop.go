@@ -22,7 +22,8 @@ import (
 // A selfStop tracks the progress of a node that stops its resources without a DC. The node first
 // executes a transition graph from the scheduler. It then stops any remaining resources in reverse
 // start order. After a failed stop or demotion, the node runs the scheduler again. The new graph
-// omits or delays the stops that would violate a mandatory ordering constraint.
+// omits or delays the stops that would violate a mandatory ordering constraint. The node also runs the
+// scheduler again whenever it has to stop or demote more than the graph was computed for.
 type selfStop struct {
 	waiting      []*graph.Synapse        // synapses that have not been fired
 	open         map[int]bool            // IDs of the unfinished actions and of the failed stops and demotions
@@ -36,7 +37,11 @@ type selfStop struct {
 	// The prerequisites map has the operation keys of the actions that other stops must wait for. These actions run
 	// even if their resources need no quorum.
 	prerequisites map[string]bool
+	covered       map[duty]bool // the duties that a graph has been computed for
 }
+
+// A duty is the need to stop or to demote one of this node's resources.
+type duty struct{ action, resource string }
 
 // A placedResource is a resource on this node or on one of its guests.
 type placedResource struct{ node, resource string }
@@ -58,12 +63,12 @@ func (l *Node) stopAll() {
 	l.dropUntracked()
 	l.findExemptions()
 	s := &l.selfStop
-	s.tried = map[string]bool{}
+	s.tried, s.covered = map[string]bool{}, map[duty]bool{}
 	if len(s.running) == 0 {
 		s.running = map[string]runningStep{}
 		s.failed, s.failedGuests, s.held = map[string]bool{}, map[string]bool{}, map[string]bool{}
 		s.notDemoted = map[placedResource]bool{}
-		l.planStops()
+		s.waiting, s.outdated = nil, false
 	}
 	l.stopNext()
 }
@@ -85,13 +90,37 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops asks the scheduler for a new graph after a failed stop or demotion has blocked the current one. The stops
-// that were still waiting may then run only as part of a graph.
+// replanStops replaces the current graph, if there is one. The stops that were still waiting may then run only as part
+// of a graph.
 func (l *Node) replanStops() {
+	s := &l.selfStop
 	for _, id := range l.waitingStops() {
-		l.selfStop.held[id] = true
+		s.held[id] = true
+	}
+	for key, r := range s.running { // any order: the steps are independent
+		r.id = 0
+		s.running[key] = r
+	}
+	l.findExemptions()
+	for _, d := range l.duties() {
+		s.covered[d] = true
 	}
 	l.planStops()
+}
+
+// duties returns the stops and demotions that this node's resources need.
+func (l *Node) duties() []duty {
+	var list []duty
+	for _, id := range l.unprobedResources() {
+		list = append(list, duty{"stop", id})
+	}
+	for _, r := range l.possiblyActive() {
+		list = append(list, duty{"stop", r.ID})
+		if history.MayBePromoted(r.Last()) {
+			list = append(list, duty{"demote", r.ID})
+		}
+	}
+	return slices.DeleteFunc(list, func(d duty) bool { return !l.mustStop(d.resource) })
 }
 
 // stopNext starts the stops that have become possible. When all are done, a node that is shutting down
@@ -103,6 +132,9 @@ func (l *Node) stopNext() {
 			l.Log(step.Error, "timed out waiting for the result of an action", "resource", r.resource, "key", key)
 			l.endStep(key, false)
 		}
+	}
+	if slices.ContainsFunc(l.duties(), func(d duty) bool { return !s.covered[d] }) {
+		l.replanStops()
 	}
 	for l.fireReady() {
 	}
@@ -149,12 +181,29 @@ func (l *Node) fireReady() bool {
 			switch m := l.machineFor(a); {
 			case m == nil:
 				delete(s.open, a.ID)
+			case l.adoptStep(m, a):
 			case m != l.machine || a.Operation != "stop" || !s.failed[a.Primitive.ID]:
 				l.runUnordered(m, a.ID, history.Operation(a, ""))
 			}
 		}
 	}
 	return len(ready) > 0
+}
+
+// adoptStep makes a stop or demotion that is still running from an earlier graph stand for the same action of the
+// current graph. It reports whether there is such a step.
+func (l *Node) adoptStep(m *machine, a *graph.Action) bool {
+	s := &l.selfStop
+	for _, key := range slices.Sorted(maps.Keys(s.running)) {
+		r := s.running[key]
+		if r.id == 0 && r.machine == m && r.resource == a.Primitive.ID && r.action == a.Operation && r.action != "notify" {
+			r.id = a.ID
+			s.running[key] = r
+			s.tried[r.resource] = s.tried[r.resource] || m == l.machine && r.action == "stop"
+			return true
+		}
+	}
+	return false
 }
 
 // machineFor returns the machine that has to run an action of the graph. It returns nil if the
@@ -185,7 +234,7 @@ func (l *Node) machineFor(a *graph.Action) *machine {
 // stopRemaining stops the most recently started resource among those that the graph did not stop. It returns true if
 // some active resource cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
-	l.findExemptions() // A probe may have found another resource since the stops began.
+	l.findExemptions() // The configuration may have changed since the stops began.
 
 	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // this method cannot stop an unprobed resource
 	var last *history.Resource
@@ -302,6 +351,10 @@ func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.deadline() {
 			return true // ending the connection would fail the operation inside the guest
 		}
+	}
+	if a.Primitive != nil && (isActivating(a.Operation) || a.Operation == "migrate_to" || lrmd.Op{Action: a.Operation}.IsReload()) {
+		// The DC may have sent the action just before the ring broke. The resource's prerequisites may be stopping.
+		return !l.Quorum.Quorate && l.stopsWithoutQuorum() && (l.stoppingAfterQuorumLoss || l.needsQuorum(a.Primitive.ID))
 	}
 	if a.Primitive == nil || a.RouterNode != "" && a.RouterNode != a.OnNode || a.Operation != "demote" {
 		return false
