@@ -70,12 +70,6 @@ func (l *Node) QuorumLost() {
 	l.stopAll()
 }
 
-// stopsWithoutQuorum reports whether the configuration makes this node stop its resources itself if it loses quorum.
-func (l *Node) stopsWithoutQuorum() bool {
-	return l.Root != nil && !l.Options.Bool("stonith-enabled") && !l.Options.Bool("maintenance-mode") &&
-		l.Options.Text("no-quorum-policy") == "stop"
-}
-
 // shutDownAlone begins to stop this node's resources if the node is shutting down and no DC can drain it.
 func (l *Node) shutDownAlone() {
 	if len(l.shutdown) == 0 || l.alone || l.leaving {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
@@ -37,23 +36,6 @@ func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	if a := &m.Action; a.Operation == "migrate_to" && !a.OfConnection() && strings.EqualFold(a.Attr("CRM_meta_migrate_target"), l.name) {
 		l.watchdog.resourcesMigrate = true
 	}
-}
-
-// arrivedResources lists the configured resources that another node has handed over to this one with a successful
-// migrate_to, unless this node has since ordered their stop itself. A migration that is still running is left out,
-// because the resource could arrive after the stop.
-func (l *Node) arrivedResources() []string {
-	var ids []string
-	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {
-		for rsc := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
-			id, last := document.ID(rsc), history.Last(rsc)
-			arrived := history.IsHandover(last) && strings.EqualFold(document.Get(last, "migrate_target"), l.name)
-			if arrived && !history.AgentOf(rsc).IsConnection() && !l.selfStop.tried[id] && l.primitive(id) != nil {
-				ids = append(ids, id)
-			}
-		}
-	}
-	return ids
 }
 
 // mayMissArrival reports whether a resource could migrate to this node unnoticed while the other nodes rely on this

@@ -18,7 +18,8 @@ import (
 // long ID if the instance was started while its clone was globally unique. An action that needs a certificate keeps
 // its name, because the certificate states that name.
 func (l *machine) underRunningName(a *graph.Action) *graph.Action {
-	if a.Primitive == nil || a.Primitive.LongID == "" || isActivating(a.Operation) || a.Operation == "migrate_to" {
+	certified := []string{"start", "promote", "migrate_to", "migrate_from"}
+	if a.Primitive == nil || a.Primitive.LongID == "" || slices.Contains(certified, a.Operation) {
 		return a
 	}
 	active := l.possiblyActive()

@@ -60,6 +60,12 @@ func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && stops || l.isFrozen()
 }
 
+// stopsWithoutQuorum reports whether the configuration makes this node stop its resources itself if it loses quorum.
+func (l *Node) stopsWithoutQuorum() bool {
+	return l.Root != nil && !l.Options.Bool("stonith-enabled") && !l.Options.Bool("maintenance-mode") &&
+		l.Options.Text("no-quorum-policy") == "stop"
+}
+
 // isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. A
 // start is then unsafe. The other partition fences only the node where it last saw a resource, and
 // then recovers the resource. That partition may consider this node down or fenced already, so it
@@ -112,6 +118,23 @@ func (l *Node) unprobedResources() []string {
 	})
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// arrivedResources lists the configured resources that another node has handed over to this one with a successful
+// migrate_to, unless this node has since ordered their stop itself. A migration that is still running is left out,
+// because the resource could arrive after the stop.
+func (l *Node) arrivedResources() []string {
+	var ids []string
+	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {
+		for rsc := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
+			id, last := document.ID(rsc), history.Last(rsc)
+			arrived := history.IsHandover(last) && strings.EqualFold(document.Get(last, "migrate_target"), l.name)
+			if arrived && !history.AgentOf(rsc).IsConnection() && !l.selfStop.tried[id] && l.primitive(id) != nil {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
 }
 
 // possiblyActive returns the resources that may be running here. These are the active resources,
