@@ -58,6 +58,7 @@ type Record struct {
 	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.
 	recordedAsDown bool
+	wasFenced      bool // see [Record.WasFenced]
 	registry       *Registry
 }
 
@@ -93,6 +94,10 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // IsStopped reports whether the node is certain to be stopped. That is the case if this controller saw the node shut
 // down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
+
+// WasFenced reports whether the node was fenced and has not completed a join since. The state cannot
+// tell that, because a fenced node that enters the ring and leaves it again is [Stopped].
+func (r *Record) WasFenced() bool { return r.wasFenced }
 
 // SawLeave reports whether this record's controller was already in the process group when the other node's most
 // recent controller left.
@@ -151,6 +156,10 @@ func (r *Record) updateFacts(in Input, now time.Duration) {
 		r.identity.upSince = Mark{}
 		r.VitalOutage = false
 		r.crashes.startedAt = now
+	case JoinConfirmed:
+		r.wasFenced = false
+	case fenceConfirmed, cutOffConfirmed, cutOffAssumed:
+		r.wasFenced = true
 	case ControllerDied:
 		r.controller, r.goneAt = messaging.MemberID{}, now
 		r.crashes.died(now)
