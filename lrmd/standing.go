@@ -12,6 +12,9 @@ type Standing struct {
 	Left bool
 	// Slot is the SBD slot to which fence devices send this node's poison pills, or "" if it is unknown.
 	Slot string
+	// The Detached field is true if the node has left although resources may still be active. The watcher then frees
+	// its slot when it stops.
+	Detached bool
 }
 
 // WrongSlot is returned in place of the SBD watcher's name if the watcher monitors a different slot than

@@ -218,6 +218,11 @@ func (t Table) Claim(node string) (*Write, error) {
 	return w, nil
 }
 
+// Free returns a disk write that frees the slot with the given index.
+func (t Table) Free(slot int) *Write {
+	return &Write{Size(slot, t.Header.SectorSize), make([]byte, t.Header.SectorSize)}
+}
+
 func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Write {
 	size := t.Header.SectorSize
 	w := &Write{Size(slot, size) + size, make([]byte, size)}

@@ -190,7 +190,7 @@ func (w *Watcher) releaseUnsafeSlot(r Reading, at int) *Write {
 	if !w.started || at < 0 || r.Header.MsgWait >= w.timeouts.MsgWait {
 		return nil
 	}
-	return &Write{Size(at, r.Header.SectorSize), make([]byte, r.Header.SectorSize)}
+	return r.Free(at)
 }
 
 // handlePoisonPill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before

@@ -18,6 +18,7 @@ type simMailbox struct {
 	watcher  string
 	slot     string        // the slot that the watcher reads, or "" if it is always the right one
 	released bool          // the controller has left and allowed the watcher to stop
+	vacated  bool          // the controller has left resources active, so the watcher frees its slot when it stops
 	sound    time.Duration // when the controller last told the executor that no device is fencing the node
 }
 

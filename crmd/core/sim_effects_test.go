@@ -38,7 +38,7 @@ func (n *simNode) executeAction(e step.Action) {
 		if e.Disarm {
 			n.feed(step.Feed{})
 		}
-		n.sbd.released = !e.KeepSBD
+		n.sbd.released, n.sbd.vacated = !e.KeepSBD, !e.KeepSBD && e.Detached
 		n.inGroup, n.crm, n.exited = false, false, e.Err
 		n.crmGen++
 		c.groupChange([]messaging.MemberChange{{Member: was, Reason: messaging.ReasonLeave}}, c.part[n.i])

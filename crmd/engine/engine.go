@@ -235,7 +235,7 @@ func (e *Engine) executeAction(a step.Action) {
 				e.disarm()
 			}
 			if !x.KeepSBD {
-				e.releaseSBDWatcher()
+				e.releaseSBDWatcher(x.Detached)
 			}
 			e.awaitWrites()
 			e.leaveGroup(cmp.Or(x.Err, errLeft))

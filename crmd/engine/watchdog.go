@@ -93,8 +93,8 @@ func (e *Engine) vouch(x step.Vouch) {
 }
 
 // releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving. The executor
-// may then disarm the watchdog when it stops.
-func (e *Engine) releaseSBDWatcher() {
+// may then disarm the watchdog when it stops. The argument is true if resources may stay active.
+func (e *Engine) releaseSBDWatcher(detached bool) {
 	e.vouching.Lock()
 	defer e.vouching.Unlock()
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
@@ -102,7 +102,7 @@ func (e *Engine) releaseSBDWatcher() {
 	if !e.vouching.watched {
 		return
 	}
-	if _, err := e.cfg.Vouch(ctx, lrmd.Standing{Left: true}); err != nil {
+	if _, err := e.cfg.Vouch(ctx, lrmd.Standing{Left: true, Detached: detached}); err != nil {
 		e.cfg.Log.Error("cannot tell the SBD watcher that this node is leaving", "error", err.Error())
 	}
 }

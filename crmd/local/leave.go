@@ -107,7 +107,7 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD})
+	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: l.leavesResources()})
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t})
 	}

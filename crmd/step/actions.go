@@ -50,6 +50,8 @@ type (
 		// KeepSBD is set if the other nodes may still rely on this node to read SBD poison pills. In that case the
 		// watchdog stays armed, and resets the machine if the SBD watcher stops.
 		KeepSBD bool
+		// Detached is set if resources may stay active on this node.
+		Detached bool
 	}
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }

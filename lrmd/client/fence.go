@@ -244,7 +244,9 @@ func bootDeadline(ctx context.Context) *durationpb.Duration {
 // [errors.ErrUnsupported]. If the report arrives after the deadline of ctx, the executor treats the node as
 // unhealthy.
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
-	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left, Slot: s.Slot, Deadline: bootDeadline(ctx)})
+	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{
+		Sound: s.Sound, Left: s.Left, Detached: s.Detached, Slot: s.Slot, Deadline: bootDeadline(ctx),
+	})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
 		return "", errors.ErrUnsupported
 	}

@@ -74,12 +74,12 @@ func TestLateHealthReportCountsAsUnhealthy(t *testing.T) {
 	for _, tt := range []struct{ delay, limit time.Duration }{{0, time.Minute}, {500 * time.Millisecond, 300 * time.Millisecond}} {
 		delay.Store(int64(tt.delay))
 		ctx, cancel := context.WithTimeout(t.Context(), tt.limit)
-		_, err := c.Vouch(ctx, lrmd.Standing{Sound: true, Slot: "one"})
+		_, err := c.Vouch(ctx, lrmd.Standing{Sound: true, Slot: "one", Detached: true})
 		cancel()
 		select {
 		case got := <-reports:
-			if got.Slot != "one" {
-				t.Errorf("the report names the slot %q", got.Slot)
+			if got.Slot != "one" || !got.Detached {
+				t.Errorf("the report arrived as %+v", got)
 			}
 			if got.Sound != (tt.delay == 0) {
 				t.Errorf("a report with a delay of %v vouches for the node: %t; error: %v", tt.delay, got.Sound, err)

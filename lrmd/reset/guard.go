@@ -144,9 +144,10 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 		return "sbd", nil
 	case g.watcher == nil:
 		return "", nil
-	case s.Left && g.reliedOn:
-		g.reliedOn, err = false, os.Remove(g.Paths.Abs(stateFile))
-	case !s.Left && !g.reliedOn:
+	case s.Left:
+		err = g.leaveLocked(s.Detached)
+	case !g.reliedOn:
+		_ = os.Remove(g.Paths.Abs(detachedFile)) // The file exists only if the last controller left resources active.
 		if !g.becomeReliableLocked() {
 			return "", g.applyLocked(s.Sound)
 		}
@@ -235,6 +236,7 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 		wg.Wait()
 		tick.Stop()
 		g.release()
+		g.vacateIfDetached(context.WithoutCancel(ctx), s)
 	}
 	for began, ready := g.Clock.Now(), false; !ready; {
 		if err = g.step(ctx, turns, tick); err == nil {

@@ -118,6 +118,7 @@ func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.
 	}
 	watcher, err := s.power.Vouch(lrmd.Standing{
 		Sound: req.GetSound() && !isLate(ctx, req.GetDeadline()), Left: req.GetLeft(), Slot: req.GetSlot(),
+		Detached: req.GetDetached(),
 	})
 	return &lrmdv1.VouchResponse{Watcher: watcher}, err
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// readTimeout is how long [Tables] waits for a disk.
+	// readTimeout is how long [Tables] and [Vacate] wait for a disk.
 	readTimeout = 5 * time.Second
 	// maxClaims limits how often [Allocate] retries after another node takes the slot.
 	maxClaims = 8
@@ -122,6 +122,28 @@ func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, 
 		}
 	}
 	return tables, faults
+}
+
+// Vacate frees a node's slot on each device, so that no message can be delivered to the node. The error names the
+// devices that may still have the slot.
+func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	faults := slices.Repeat([]error{sbd.ErrSilent}, len(devices))
+	turns := Poll(ctx, c, devices, node)
+	for left := len(devices); left > 0 && ctx.Err() == nil; {
+		select {
+		case <-ctx.Done():
+		case t := <-turns:
+			if at := t.Find(node); at >= 0 {
+				t.Then(t.Free(at), 0) // The next read confirms the write.
+				continue
+			}
+			faults[t.Disk] = t.Err
+			left--
+		}
+	}
+	return sbd.Describe(devices, faults)
 }
 
 // Allocate assigns a slot on a disk to a node, unless the node already has one.

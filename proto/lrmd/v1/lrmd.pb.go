@@ -1654,7 +1654,9 @@ type VouchRequest struct {
 	// The reading of CLOCK_BOOTTIME after which the node no longer counts as sound. Older controllers omit it.
 	Deadline *durationpb.Duration `protobuf:"bytes,3,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// The SBD slot to which fence devices send the node's poison pills. Older controllers omit it.
-	Slot          string `protobuf:"bytes,4,opt,name=slot,proto3" json:"slot,omitempty"`
+	Slot string `protobuf:"bytes,4,opt,name=slot,proto3" json:"slot,omitempty"`
+	// The node has left although resources may still be active. Older controllers omit it.
+	Detached      bool `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1715,6 +1717,13 @@ func (x *VouchRequest) GetSlot() string {
 		return x.Slot
 	}
 	return ""
+}
+
+func (x *VouchRequest) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
 }
 
 // VouchResponse names the program that monitors the node's SBD disks.
@@ -1879,12 +1888,13 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\atimeout\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x125\n" +
 	"\bdeadline\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\"\"\n" +
 	"\fFeedResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x83\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x9f\x01\n" +
 	"\fVouchRequest\x12\x14\n" +
 	"\x05sound\x18\x01 \x01(\bR\x05sound\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\bR\x04left\x125\n" +
 	"\bdeadline\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bdeadline\x12\x12\n" +
-	"\x04slot\x18\x04 \x01(\tR\x04slot\")\n" +
+	"\x04slot\x18\x04 \x01(\tR\x04slot\x12\x1a\n" +
+	"\bdetached\x18\x05 \x01(\bR\bdetached\")\n" +
 	"\rVouchResponse\x12\x18\n" +
 	"\awatcher\x18\x01 \x01(\tR\awatcher2\x84\x06\n" +
 	"\bExecutor\x12<\n" +

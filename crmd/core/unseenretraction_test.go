@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// In these tests, node1 stops its stack in maintenance mode, and node2 misses the retraction of node1's self-fencing
+// record. Node2 later has quorum without node1.
+
+// storedCIB returns the CIB that the node would load from its disk.
+func (n *simNode) storedCIB() *etree.Element {
+	stored := document.Clone(n.root)
+	stored.RemoveChild(document.Child(stored, "status"))
+	document.Add(stored, "status")
+	return stored
+}
+
+// Node2 never leaves the ring, so wait_for_all does not keep it from having quorum alone.
+func TestPeerThatStayedInTheRingCannotFenceADetachedNodeByPoisonPill(t *testing.T) {
+	c := newCluster(t, 53, 2, sbdPairConfig())
+	c.twoNode = true
+	for i, n := range c.nodes {
+		n.sbd.watcher = "lrmd"
+		c.boot(i)
+	}
+	c.runFor(time.Minute)
+	first, second := c.nodes[0], c.nodes[1]
+	second.shutDown()
+	c.waitFor("the exit", time.Minute, second.hasLeft)
+	stored := second.storedCIB()
+	c.runFor(10 * time.Second)
+	first.changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	c.stopStack(first)
+	c.fenceOK = func(string) bool { return !first.sbd.vacated } // A poison pill needs a slot.
+
+	second.root = stored
+	second.startCRM()
+	if c.runFor(2 * time.Minute); !first.sbd.released || c.fenced[first.name] > 0 {
+		c.fatalf("node1 has released its watcher: %t; poison pills: %v", first.sbd.released, c.fenced)
+	}
+}
+
+// Node2 is fenced, and enters the ring for a moment while it boots. It has not left cleanly, and has not seen the CIB.
+func TestFencedNodeStaysADeviceRivalAfterVisitingTheRing(t *testing.T) {
+	c := newDevicePair(t, watchdogConfig())
+	first, second := c.nodes[0], c.nodes[1]
+	stored := second.storedCIB()
+	c.crash(second.i)
+	c.runFor(time.Minute)
+	c.bootWithoutController(second.i)
+	c.runFor(time.Second)
+	c.split(map[int]int{second.i: 1})
+	c.runFor(5 * time.Second)
+	second.root = stored
+	second.startCRM()
+	c.runFor(time.Minute)
+
+	c.stopInMaintenanceMode(first)
+	c.winner = second
+	c.membership()
+	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
+}
+
+func TestFencedNodeIsNoDeviceRivalAfterRejoiningAndShuttingDown(t *testing.T) {
+	c := newDevicePair(t, watchdogConfig())
+	c.crash(1)
+	c.runFor(time.Minute)
+	c.boot(1)
+	c.runFor(time.Minute)
+	c.stopStack(c.nodes[1])
+	c.stopInMaintenanceMode(c.nodes[0])
+	if c.runFor(time.Minute); c.resets > 0 {
+		c.fatalf("%d resets", c.resets)
+	}
+}
+
+// Node2's controller stays in the cluster without its CIB daemon, because all of its resources are unmanaged.
+// It never loses quorum, so wait_for_all makes no difference.
+func TestMemberWithoutCIBDaemonIsADeviceRival(t *testing.T) {
+	for _, flag := range []string{"Quorate", "WaitForAll"} {
+		t.Run("flag "+flag, func(t *testing.T) { detachDuringCIBOutageOfPeer(newDevicePair(t, watchdogConfig(), flag)) })
+	}
+}
+
+func detachDuringCIBOutageOfPeer(c *devicePair) {
+	first, second := c.nodes[0], c.nodes[1]
+	if c.dc() != first {
+		c.killCRM(second.i, 100*time.Millisecond)
+		c.runFor(time.Minute)
+	}
+	first.changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	stored := second.storedCIB()
+	second.handleEvent(step.CIBLost{})
+	second.last["cib"] = c.now + time.Hour
+	c.runFor(time.Minute)
+
+	first.shutDown()
+	c.waitFor("the exit", time.Minute, first.hasLeft)
+	first.noBus, c.part, c.winner = true, map[int]int{first.i: 1}, second
+	c.membership()
+	c.runFor(5 * time.Second)
+	second.root, second.last["cib"] = stored, c.now
+	second.handleEvent(step.CIBSnapshot{Root: stored, Version: operation.VersionOf(stored)})
+	c.runFor(10 * time.Second)
+	second.changeOption("maintenance-mode", "false")
+	c.runFor(2 * time.Minute) // The simulation fails the test if r0 runs on both nodes.
+}
+
+// Node2 was fenced, and has started only its messaging daemon since. That satisfies wait_for_all.
+func TestMemberWithoutControllerIsADeviceRivalDespiteWaitForAll(t *testing.T) {
+	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
+	first, second := c.nodes[0], c.nodes[1]
+	stored := second.storedCIB()
+	c.crash(second.i)
+	c.runFor(time.Minute)
+	c.bootWithoutController(second.i)
+	c.runFor(5 * time.Second)
+
+	c.stopInMaintenanceMode(first)
+	first.noBus, c.part, c.winner = true, map[int]int{first.i: 1}, second
+	c.membership()
+	second.root = stored
+	second.startCRM()
+	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
+}
