@@ -22,15 +22,16 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ActiveList lists the resources that were started or found on this node and have not been seen stopped since. The
-// result has the format of [activelist.Attr]. The arguments name resources to leave out.
+// ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
+// arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, as it is
+// if an older release has left it running.
 //
 // A failed probe alone does not put a resource on the list. If it did, setting resource-discovery=never and cleaning up
 // would no longer get rid of the probe failure.
 func (n *Node) ActiveList(except ...string) string {
 	var list []activelist.Entry
 	for _, id := range slices.Sorted(maps.Keys(n.instances)) {
-		if i := n.instances[id]; !i.Known() || i.Disowned || slices.Contains(except, id) {
+		if i := n.instances[id]; i.Failed && !i.Known() || i.Disowned || slices.Contains(except, id) {
 			continue
 		}
 		a := n.instances[id].Agent

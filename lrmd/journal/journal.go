@@ -82,11 +82,14 @@ type State struct {
 // Trusted returns the saved state that a new executor can rely on. The whole state is
 // trusted only if the previous executor crashed, the machine has not rebooted, and no
 // record is missing. A version 1 journal is never fully trusted, because it does not show
-// whether the executor crashed.
+// whether the executor crashed or which resources the cluster has given up. It only
+// yields the names of the resources that may be running.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
-	case s.Kernel != kernel || s.Version <= firstVersion:
+	case s.Kernel != kernel:
 		return queue.Saved{LastCall: s.LastCall}
+	case s.Version <= firstVersion:
+		return queue.Saved{LastCall: s.LastCall, Strays: s.WithoutResults().Strays}
 	case s.Gap:
 		return queue.Saved{LastCall: s.LastCall, Strays: s.Strays, Instances: s.Instances}
 	}

@@ -24,7 +24,7 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 		case c.hasResult(n, e.ID):
 		case c.isConfigured(e.ID):
 			n.Unprobed = append(n.Unprobed, e.ID)
-		default:
+		case e.Type != "": // a resource cannot be stopped if its agent is unknown
 			n.removedUnprobed = append(n.removedUnprobed, e)
 		}
 	}

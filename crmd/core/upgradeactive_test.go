@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/lrmd/queue"
+)
+
+// upgradeStack restarts a node's stack with the journal of an older release, which has only the names of the resources
+// that were left running.
+func (c *cluster) upgradeStack(n *simNode) {
+	n.shutDown()
+	c.waitFor("shutdown", time.Minute, n.hasLeft)
+	c.runFor(5 * time.Second)
+	left := n.lrm.core.Left()
+	n.lrm.begin(queue.Saved{LastCall: left.LastCall, Strays: left.Strays})
+	n.startCRM()
+	c.runFor(10 * time.Second)
+}
+
+// The simulation's checker fails this test if r0 is started on a second node.
+func TestServiceIsFoundAfterAnUpgradeAlthoughProbesAreDisabled(t *testing.T) {
+	for setting, disable := range map[string]func(c *cluster){
+		"resource-discovery": func(c *cluster) {
+			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)
+		},
+		"enable-startup-probes": func(c *cluster) { c.setClusterOption("enable-startup-probes", "false") },
+	} {
+		t.Run(setting, func(t *testing.T) {
+			c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+			disable(c)
+			c.modify("resources", `<primitive id="r0"><meta_attributes id="m">`+
+				`<nvpair id="m1" name="resource-stickiness" value="INFINITY"/></meta_attributes></primitive>`)
+			c.placeR0("node2")
+			c.setClusterOption("maintenance-mode", "true")
+			c.runFor(time.Second)
+			c.upgradeStack(c.nodes[0])
+			c.setClusterOption("maintenance-mode", "false")
+			if c.runFor(time.Minute); c.runningOn("r0") != "node1" || c.countLogged("node1 stopped r0") > 0 {
+				c.fatalf("r0 was stopped, and runs on %q", c.runningOn("r0"))
+			}
+			c.checkHistoriesMatchCIB()
+		})
+	}
+}
+
+// The older journal does not name the agent of a deleted resource, so no stop is possible. A stop without an agent
+// would fail, and the node would be fenced.
+func TestResourceDeletedBeforeAnUpgradeCausesNoFencing(t *testing.T) {
+	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+	c.setClusterOption("maintenance-mode", "true")
+	c.runFor(time.Second)
+	for _, path := range []string{"//constraints/*[@rsc='r0']", "//resources/primitive[@id='r0']"} {
+		c.dc().write(0, func(o *simNode) (cib.Version, error) { return o.apply(cib.Request{Op: cib.OpDeleteAll, XPath: path}) })
+	}
+	c.runFor(time.Second)
+	c.upgradeStack(c.nodes[0])
+	c.setClusterOption("maintenance-mode", "false")
+	if c.runFor(time.Minute); c.countLogged("node1 stopped r0") > 0 {
+		c.fatalf("r0 was stopped without an agent")
+	}
+	c.nodes[0].shutDown()
+	c.waitFor("shutdown", time.Minute, c.nodes[0].hasLeft)
+	c.runFor(time.Minute)
+	c.wantFencings("node1", 0)
+}

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package journal
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The first release leaves its results in the journal when it is stopped. They are not reported again, but they show
+// which services may have been left running.
+func TestFirstReleasesJournalNamesTheServicesThatMayRun(t *testing.T) {
+	s, err := Read(strings.NewReader(`{"boot":"b","kernel":"k"}
+{"call":1,"result":{"Op":{"Resource":"runs","Action":"start"},"CallID":1}}
+{"call":2,"result":{"Op":{"Resource":"stopped","Action":"start"},"CallID":2}}
+{"call":3,"result":{"Op":{"Resource":"stopped","Action":"stop"},"CallID":3}}
+{"call":4,"accepted":{"Resource":"starting","Action":"start"}}
+`))
+	must(t, err)
+	got := s.Trusted("k")
+	if !slices.Equal(got.Strays, []string{"runs", "starting"}) || len(got.Results)+len(got.Once)+len(got.Instances) > 0 {
+		t.Errorf("in the same boot: %+v", got)
+	}
+	if got := s.Trusted("another"); len(got.Strays) > 0 {
+		t.Errorf("after a reboot: %+v", got)
+	}
+}
