@@ -104,7 +104,7 @@ func (f *fencer) eligibleRunners() []fencing.Runner {
 			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name})
 			continue
 		}
-		list = append(list, fencing.Runner{Name: n.Name})
+		list = append(list, fencing.Runner{Name: n.Name, SkipsRecords: f.Speakers.NewestOf(n.Member) < wire.RecordsSince})
 	}
 	return list
 }

@@ -64,6 +64,8 @@ type Runner struct {
 	// Born is the time when the node's latest reboot was noticed, or 0. The field is used only if
 	// [Coordinator.Observe] is nil.
 	Born time.Duration
+	// SkipsRecords is set if the node may run an older release, which does not check that a target fences itself.
+	SkipsRecords bool
 }
 
 // A Run is a command that tells a node to run a fence device.

@@ -139,15 +139,19 @@ func (l *level) advance() {
 }
 
 // pickRunner chooses the node that runs a step. It prefers nodes on which the device is started,
-// and otherwise follows the order of runners. The target itself is chosen only for
-// unfencing, or if no other runner could try. The target never runs the "on" step that
+// and otherwise follows the order of runners. If the device relies on the target to reset itself, the
+// nodes that check the evidence for that come first; their refusal ends the step. The target itself is
+// chosen only for unfencing, or if no other runner could try. The target never runs the "on" step that
 // would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
-	const self = 2
+	const self = 3
+	needsEvidence := st.device.Agent == WatchdogAgent || SendsPills(st.device.Agent)
 	rank := func(r Runner) int {
 		switch {
 		case strings.EqualFold(r.Name, target):
 			return self
+		case needsEvidence && r.SkipsRecords:
+			return 2
 		case st.device.Active[r.Name]:
 			return 0
 		}

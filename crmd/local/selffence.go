@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -26,9 +27,6 @@ const (
 	// rewriteDelay is how long to wait before a record is written again with the same value.
 	rewriteDelay = time.Second
 )
-
-// recordsSince is the first wire version whose controllers keep their own self-fencing records.
-const recordsSince = 3
 
 type selfFencing struct {
 	timerSet bool
@@ -183,7 +181,7 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 		if !isSet(stored) && !l.Runs(n.UUID()) && (m == bySBD || l.usesWatchdogFencing(n.Name)) {
 			return recordSet
 		}
-	case !n.Online() || version == 0 || version >= recordsSince:
+	case !n.Online() || version == 0 || version >= wire.RecordsSince:
 	case version > 1:
 		return l.reportedRecord(m, n.UUID())
 	case m == byWatchdog:

@@ -438,7 +438,7 @@ func (l *Node) isUnattended(n *peer.Node) bool {
 	if fencing.Armed(state) > 0 && fencing.Lease(state) == 0 {
 		return false
 	}
-	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= recordsSince
+	return !n.Online() && (l.Record(n).Away() || !l.Runs(n.UUID())) && l.Speakers.Version() >= wire.RecordsSince
 }
 
 // notePartitionRisk records the current time if another partition could now be fencing this node without its knowledge.

@@ -59,6 +59,9 @@ type Message struct {
 // OutageSince is the first version that has [Outage].
 const OutageSince = 3
 
+// RecordsSince is the first version whose controllers keep and check self-fencing records.
+const RecordsSince = 3
+
 // An Outage tells the DC which of the sender's daemons are unusable, so that the DC can show that in the cluster
 // status.
 type Outage struct {
