@@ -204,16 +204,17 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 // pathIfUnchanged returns an XPath expression that selects a constraint of --move or --ban as long as it has its present
 // node and end. Those are the reasons for deleting it, and another client may reuse its ID for a new move or ban.
 func pathIfUnchanged(loc *etree.Element) string {
-	path := document.Path(loc)
+	var path strings.Builder
+	path.WriteString(document.Path(loc))
 	if node := locationNode(loc); node != "" {
-		path += fmt.Sprintf("[@node=%[1]s or .//expression/@value=%[1]s]", xpath.Literal(node))
+		fmt.Fprintf(&path, "[@node=%[1]s or .//expression/@value=%[1]s]", xpath.Literal(node))
 	}
 	for e := range document.All(loc, "date_expression") {
 		if end := document.Get(e, "end"); end != "" {
-			path += "[.//date_expression/@end=" + xpath.Literal(end) + "]"
+			fmt.Fprintf(&path, "[.//date_expression/@end=%s]", xpath.Literal(end))
 		}
 	}
-	return path
+	return path.String()
 }
 
 // isCLIConstraint reports whether a location constraint was created by --move or --ban for the
