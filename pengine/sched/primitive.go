@@ -71,6 +71,8 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	n := s.findNode(r.ID)
 	switch {
 	case n == nil:
+	case s.hasMissedReconnection(n):
+		s.fenceNode(n, "resources are in unknown state and the connection failed to start", false)
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
 		n.Online = n.Online || !n.AwaitsConnection() || s.mayHideResources(n)
 		if !n.Seen && (n.Online || !n.HistoryLost(s.c)) {

@@ -48,6 +48,16 @@ func (s *scheduler) mayHideResources(n *node) bool {
 	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
+// hasMissedReconnection reports whether a remote node that may hide resources must be fenced although other attempts
+// to connect would follow. With a reconnect_interval, failures expire, so those attempts might never run out.
+func (s *scheduler) hasMissedReconnection(n *node) bool {
+	conn := n.Connection
+	if conn == nil || conn.ReconnectMS == 0 || !conn.Is(status.Failed) || !conn.Is(status.ConnectFailed) {
+		return false
+	}
+	return s.c.Options.FencingEnabled && !n.Maintenance && s.mayHideResources(n)
+}
+
 // isStranded reports whether a remote node is unreachable because its connection is unmanaged and the
 // cluster node that hosts the connection is lost. The remote node still appears online until that
 // cluster node has been fenced.
