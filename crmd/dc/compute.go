@@ -118,7 +118,8 @@ func (t *transitions) blockedBy() string {
 }
 
 // startupWaitLeft returns how much longer the cluster's first scheduler run waits for configured nodes
-// that have not joined. The wait keeps nodes that are still booting from being fenced.
+// that have not joined. The wait keeps nodes that are still booting from being fenced. An absent node that
+// the CIB shows as down is not waited for, because it would not be fenced.
 func (t *transitions) startupWaitLeft() time.Duration {
 	if t.settled {
 		return 0
@@ -128,7 +129,8 @@ func (t *transitions) startupWaitLeft() time.Duration {
 		return 0
 	}
 	for _, n := range t.Peers.All() {
-		if n.Configured && (!n.Online() || t.joins.phase(n.Member) != join.Confirmed) {
+		isDown := !n.Ring && document.Get(t.NodeState(n.UUID()), "expected") == "down"
+		if n.Configured && !isDown && (!n.Online() || t.joins.phase(n.Member) != join.Confirmed) {
 			return left
 		}
 	}
