@@ -182,21 +182,26 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 }
 
 // instancesNeededBy returns the instances of the prerequisite r that must keep their role for the sake
-// of a dependent primitive. These are normally the instances on the dependent's host. If that host has
-// none with the role, an instance on any other node is enough. In that case, the result is all
-// instances if the task would leave none in the role, and empty otherwise.
+// of a dependent primitive. These are normally the instances on the dependent's host. The result is all
+// instances if the task would otherwise leave none in the role, or fewer than clone-min.
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
 	}
 	var local []*rsc
+	remaining, ending := 0, false
 	for _, instance := range r.roleHolders() {
+		keeps, ends := instance.roleChangeThrough(task, (*action).interruptsUnlessBlocked)
 		lacksRole := slices.ContainsFunc(instance.primitives(), func(p *rsc) bool { return !p.hasLastingRole(task) })
 		if !lacksRole && instance.sharesHostWith(dependent) {
-			local = append(local, instance)
+			local, keeps = append(local, instance), true
 		}
+		if keeps {
+			remaining++
+		}
+		ending = ending || ends
 	}
-	if len(local) == 0 && r.losesRole(task) {
+	if ending && remaining < max(1, r.cloneMin()) {
 		return r.roleHolders()
 	}
 	return local
@@ -224,7 +229,7 @@ func (held heldRole) enforce(cause *action) (changed bool) {
 		return false
 	}
 	for _, a := range r.findTask(held.task, nil, false) {
-		if !a.interruptsResource() || a.is(pseudo) {
+		if !a.interruptsUnlessBlocked() || a.is(pseudo) {
 			continue
 		}
 		a.block(cause)

@@ -110,10 +110,15 @@ func (r *rsc) losesRole(task string) bool {
 // the task is a stop, and Promoted if it is a demotion. The first result is true if all of the
 // instance's primitives have the role and keep it. The second is true if any of them loses it.
 func (r *rsc) roleChange(task string) (keeps, ends bool) {
+	return r.roleChangeThrough(task, (*action).interruptsResource)
+}
+
+// roleChangeThrough is like [rsc.roleChange], but the caller decides which stops or demotions count.
+func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, ends bool) {
 	keeps = true
 	for _, p := range r.primitives() {
 		has := len(p.ActiveOn) > 0 && (task == taskStop || p.Role == status.RolePromoted)
-		loses := has && slices.ContainsFunc(p.findTask(task, nil, false), (*action).interruptsResource)
+		loses := has && slices.ContainsFunc(p.findTask(task, nil, false), counts)
 		keeps, ends = keeps && has && !loses, ends || loses
 	}
 	return keeps, ends
@@ -204,9 +209,12 @@ func (a *action) propagate() {
 }
 
 // interruptsResource reports whether a primitive's stop or demotion will really interrupt the service.
-// The action must be required and runnable, and must not belong to a live migration. The final stop on
-// a migration's source node belongs to the migration.
-func (a *action) interruptsResource() bool {
+// It does not if an earlier round found that it will be blocked.
+func (a *action) interruptsResource() bool { return a.interruptsUnlessBlocked() && !a.isFutile() }
+
+// interruptsUnlessBlocked reports whether a primitive's stop or demotion is required and runnable so far, and does not
+// belong to a live migration. The final stop on a migration's source node belongs to the migration.
+func (a *action) interruptsUnlessBlocked() bool {
 	return a.is(runnable) && !a.is(optional) && !a.is(migratable) && a.rsc.activeOn(a.node)
 }
 

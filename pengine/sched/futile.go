@@ -7,10 +7,11 @@ import "github.com/quorate/quorate/pengine/status"
 
 // futileActions holds the keys of actions that are required but can never take effect. Such an action
 // is required again in every transition. In Pacemaker, it also makes its clone's action required, so
-// the resources that are ordered after the clone restart forever. An earlier scheduling round finds two
+// the resources that are ordered after the clone restart forever. An earlier scheduling round finds three
 // kinds of futile action:
 //   - The start or promotion of a clone instance or of a part of a bundle, if it was left out of the
 //     graph.
+//   - The stop or demotion of a primitive, if another resource blocks it.
 //   - The pseudo action of an ordering with clone-min or require-all=false, if the stops or demotions
 //     that made it required are blocked.
 //
@@ -54,6 +55,8 @@ func (a *action) isRequiredInVain(needed map[*status.Resource]bool) bool {
 		return false
 	case a.minRunnable > 0:
 		return !a.hasEffect() && a.s.c.IsRunByQuorate()
+	case endsRole(a.task):
+		return a.rsc.isVariant(status.Primitive) && a.blockedBy != nil && !a.hasEffect() && a.s.c.IsRunByQuorate()
 	case a.task != taskStart && a.task != taskPromote, !a.rsc.isVariant(status.Primitive), a.hasEffect():
 		return false
 	}

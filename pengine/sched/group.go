@@ -248,9 +248,9 @@ func (g group) updateOrdered(first, then *action, n *node, flags, filter actionF
 		if b == nil {
 			continue
 		}
-		wasRunnable := b.is(runnable)
+		before := b.flags
 		ch |= m.v.updateOrdered(first, b, n, flags, filter, rel)
-		if wasRunnable && !b.is(runnable) && g.s.c.IsRunByQuorate() {
+		if b.flags != before && g.s.c.IsRunByQuorate() {
 			// Propagate the change. Otherwise, the member's monitors could stay in the graph and wait
 			// forever for an action that cannot run.
 			for _, v := range slices.Backward(b.after) {

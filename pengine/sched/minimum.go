@@ -3,7 +3,20 @@
 
 package sched
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// cloneMin returns the clone-min of a clone, or 0 if it has none.
+func (r *rsc) cloneMin() int {
+	if r.Variant != status.Clone {
+		return 0
+	}
+	n, _ := status.ParseScore(r.Meta["clone-min"], 0)
+	return max(0, int(n))
+}
 
 // restartBelowMinimum restarts the dependent resources of an ordering with clone-min or
 // require-all=false if too few prerequisites stay available during the transition. To do so, it marks

@@ -159,9 +159,8 @@ func (r *rsc) minRunnableInstances(e *etree.Element) int {
 	if r.Variant != status.Clone {
 		return 0
 	}
-	if v, has := r.Meta["clone-min"]; has {
-		n, _ := status.ParseScore(v, 0)
-		return max(0, int(n))
+	if _, has := r.Meta["clone-min"]; has {
+		return r.cloneMin()
 	}
 	if all, set := boolAttr(e, "require-all"); set && !all {
 		return 1

@@ -172,7 +172,7 @@ func (a *action) ownObstacle() (cause string, found bool) {
 		return r.PrintableID() + " is unmanaged", true
 	case n != nil && n.Unclean && a.s.c.Quorate && !a.s.isFencedInGraph(n):
 		return n.Name + " is unclean and cannot be fenced", true
-	case a.isOutOfReach() && n.Pending:
+	case n != nil && n.Pending && (a.isOutOfReach() || a.isProbe()):
 		return n.Name + " has not joined the cluster", true
 	case a.task == taskStart && r.assigned == nil && r.hasFailedEverywhere():
 		return r.PrintableID() + " has failed and has no node left to run on", true
