@@ -105,6 +105,7 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 //
 // Primitives that are out of reach are omitted if the partition has to stop its resources for lack of quorum. Nearly
 // every clone then has such an instance, and its prerequisites would keep running while the other partition starts them.
+// A primitive is also omitted if it would keep a prerequisite from following the loss of a ticket.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	h := &roleHolds{causes: map[heldRole]*action{}}
 	for _, top := range s.rscs {
@@ -116,9 +117,14 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 			}
 		}
 	}
+	var needs requirements
 	for _, a := range s.actions {
 		withheld := endsRole(a.task) && a.node != nil && s.withheld[a.placedKey()] != ""
-		if withheld || a.isOutOfReach() && !s.stopsForLackOfQuorum() {
+		outOfReach := a.isOutOfReach() && !s.stopsForLackOfQuorum()
+		if outOfReach && needs == nil {
+			needs = s.startRequirements()
+		}
+		if withheld || outOfReach && !anyYieldsTicket(needs.of(a.rsc)) {
 			h.add(a.rsc, a.task, a)
 		}
 	}
@@ -136,6 +142,16 @@ func (a *action) isOutOfReach() bool {
 func (s *scheduler) stopsForLackOfQuorum() bool {
 	policy := s.c.Options.NoQuorum
 	return !s.c.Quorate && policy != status.NoQuorumIgnore && policy != status.NoQuorumFreeze
+}
+
+// anyYieldsTicket reports whether one of the resources has to stop or be demoted while it lacks a ticket. Another site
+// may be about to take over its role.
+func anyYieldsTicket(list []*rsc) bool {
+	isDue := func(a *action) bool { return !a.is(optional) }
+	return slices.ContainsFunc(list, func(r *rsc) bool {
+		return r.isVariant(status.Primitive) && r.missesTicket() &&
+			(slices.ContainsFunc(r.findTask(taskStop, nil, false), isDue) || slices.ContainsFunc(r.findTask(taskDemote, nil, false), isDue))
+	})
 }
 
 func endsRole(task string) bool { return task == taskStop || task == taskDemote }

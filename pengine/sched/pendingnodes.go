@@ -52,7 +52,9 @@ func (s *scheduler) withholdForPendingNodes() bool {
 		if needs == nil {
 			needs = s.startRequirements()
 		}
-		s.withhold(r.stopsOfPrerequisites(needs.of(r)), warning)
+		if prerequisites := needs.of(r); !anyYieldsTicket(prerequisites) {
+			s.withhold(r.stopsOfPrerequisites(prerequisites), warning)
+		}
 	}
 	return len(s.withheld) > before
 }

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// Another site starts the resources of a revoked ticket, so a node that is out of reach must not keep them running here.
+func TestTicketLossIsNotDelayedByNodeThatIsOutOfReach(t *testing.T) {
+	const dependent = "clone b\n  primitive bp\nlocation l c n3 -INFINITY\ngranted T true\n"
+	for kind, tc := range map[string]struct{ config, step string }{
+		"stop": {"primitive c\n" + dependent + "order o c b\nticket t c T", "stop c on n2"},
+		"demotion": {
+			promotableDB + dependent + "order o c b first-action=promote then-action=start\nticket t c T rsc-role=Promoted",
+			"demote db on n1",
+		},
+		"group member": {"group c\n  primitive p\n  primitive q\n" + dependent + "order o c b\nticket t p T", "stop p on n2"},
+	} {
+		for name, cutOff := range map[string]func(*etree.Element, string){
+			"pending": awaitController, "unprobed": awaitFirstJoin, "unfenced": loseNodeAndQuorum,
+		} {
+			t.Run(kind+"/"+name, func(t *testing.T) {
+				root := settledStack(t, "option no-quorum-policy=freeze\nnode n3\n"+tc.config)
+				cutOff(root, "n3")
+				document.Set(document.ByID(root, "ticket_state", "T"), "granted", "false")
+				if steps := runnableSteps(afterResults(t, root).Result.Graph); !slices.Contains(steps, tc.step) {
+					t.Errorf("%q does not run: %q", tc.step, steps)
+				}
+			})
+		}
+	}
+}
