@@ -34,20 +34,30 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 // holdsDespiteMissedQuorum reports whether a successful fencing may be accepted although this node may have missed a
 // quorum since the order. That is never so with storage fencing, because another partition may have unfenced the target.
 //
-// Otherwise there are three cases. A wait for a watchdog starts again with each new ring. A partition that is known to
-// lack quorum recovers nothing, and distrusts its records when quorum returns. And if this node was a member at the
-// order, the other nodes had to fence it before they could start anything. That would have killed this controller,
-// unless they relied on its watchdog, which an idle node keeps feeding.
+// Otherwise there are four cases. A wait for a watchdog starts again with each new ring. A poison pill keeps a target
+// that has rebooted from starting its controller. A partition that is known to lack quorum recovers nothing, and
+// distrusts its records when quorum returns. And if this node was a member at the order, the other nodes had to fence
+// it before they could start anything. That would have killed this controller, unless they relied on its watchdog,
+// which an idle node keeps feeding.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
 	case slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Unfences }):
 		return false
-	case c.IsWatchdog(e.Device), !c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq && !c.ignoresQuorum():
+	case c.IsWatchdog(e.Device), c.isHeldByPill(e), !c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq && !c.ignoresQuorum():
 		return true
 	}
 	return !c.Fences.OrderedAsOutsider(e) &&
 		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
+}
+
+// isHeldByPill reports whether the target of a poison pill has returned to the ring and has no controller yet; see
+// [nodes.Report.CoversReturn]. That return can itself look like a missed quorum. The fencing must not be repeated,
+// because each new pill would keep the target waiting in the ring, and would therefore fail.
+func (c *Cluster) isHeldByPill(e fencing.Event) bool {
+	n := c.Peers.ByName(e.Target)
+	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
+	return n != nil && n.Ring && !n.Online() && ordered && c.SendsPills(e.Device) && c.Record(n).OnlyReenteredAfter(orderedAt)
 }
 
 // IsHearsay reports whether a device's success must not count as proof that its target is down. That is the case if

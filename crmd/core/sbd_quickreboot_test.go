@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// The target reboots in less than msgwait, and enters the ring without a controller. In these clusters, that change of
+// the ring looks like a missed quorum. The result must still count, because a second pill would keep the target's
+// controller from starting, and would fail because the target does not leave the ring.
+func TestPoisonPillCountsIfTheOnlyPeerRebootsBeforeMsgWaitEnds(t *testing.T) {
+	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
+	t.Run("quorum is ignored", func(t *testing.T) {
+		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))
+		for i, n := range c.nodes {
+			n.sbd.watcher = "lrmd"
+			c.boot(i)
+		}
+		c.runFor(time.Minute)
+		c.rebootPeerDuringMsgWait(func() { c.bootWithoutController(1) })
+	})
+	t.Run("quorum device and watchdogs", func(t *testing.T) {
+		c := newDevicePair(t, withOption(config, "stonith-watchdog-timeout", "10s"))
+		c.rebootPeerDuringMsgWait(func() {
+			// A ring that has quorum without the device does not wait for the device's vote.
+			withVote := c.editView
+			c.editView = func(v *messaging.QuorumView) { withVote(v); v.TotalVotes-- }
+			c.bootWithoutController(1)
+			c.editView = withVote
+		})
+	})
+}
+
+func (c *cluster) rebootPeerDuringMsgWait(boot func()) {
+	c.prefer(c.nodes[1])
+	c.devicesLie, c.fenceAnswerDelay = true, 2*time.Minute
+	c.crash(1)
+	c.runFor(time.Minute)
+	boot()
+	if c.runFor(10 * time.Minute); len(c.fenceRuns) != 1 || !c.allRunning() {
+		c.fatalf("after %d poison pills, r0 runs on %q", len(c.fenceRuns), c.runningOn("r0"))
+	}
+}
