@@ -412,7 +412,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	if len(c.continuing) < len(together) {
 		c.noteSeparation(together)
 		c.leaveTerm() // the members that left may have continued without this one
-		c.withdrawVouching()
+		c.dropInherited()
 	}
 	c.noteNodesDown(ch.Left)
 	c.forgetDeparted(ch.Left)

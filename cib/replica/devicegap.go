@@ -17,7 +17,7 @@ import (
 // it. The second partition then has quorum, but no merge has told it which tickets the first one revoked.
 // This file drops the grants of such a partition.
 
-// A continuity says whether a quorum device may have voted for a partition that does not share this
+// A continuity records whether a quorum device may have voted for a partition that does not share this
 // replica's status section.
 type continuity uint8
 
@@ -25,9 +25,9 @@ const (
 	// interrupted means that it may have. A replica starts in this state, and returns to it when it drops out
 	// of its group, or has neither quorum nor the device's vote.
 	interrupted continuity = iota
-	// vouched means that this node has no quorum yet, but has the section of a member that kept it. A node that
+	// inherited means that this node has no quorum yet, but has the section of a member that kept it. A node that
 	// has just booted is in this state until it has reached the device.
-	vouched
+	inherited
 	// continuous means that the section has missed no revocation.
 	continuous
 )
@@ -59,7 +59,7 @@ func (c *Core) replicasNeedDevice() bool {
 // setContinuity changes the state. It saves a snapshot if a grant depends on the state, so that a restart
 // does not forget an interruption.
 func (c *Core) setContinuity(next continuity) {
-	if next == vouched && c.ring != nil && c.ring.Quorate && c.ring.Seq >= c.ringID.Seq {
+	if next == inherited && c.ring != nil && c.ring.Quorate && c.ring.Seq >= c.ringID.Seq {
 		next = continuous
 	}
 	changed := next != c.continuity
@@ -73,16 +73,16 @@ func (c *Core) setContinuity(next continuity) {
 // vote, as it does when only its quorum lease expires.
 func (c *Core) trackContinuity(view messaging.QuorumView) {
 	switch {
-	case c.continuity == vouched:
-		c.setContinuity(vouched)
+	case c.continuity == inherited:
+		c.setContinuity(inherited)
 	case !view.Quorate && view.TotalVotes <= memberVotes(view):
 		c.setContinuity(interrupted)
 	}
 }
 
-// withdrawVouching is called when the member that vouched for the status section may have left or lost quorum.
-func (c *Core) withdrawVouching() {
-	if c.continuity == vouched {
+// dropInherited is called when the member that supplied the status section may have left or lost quorum.
+func (c *Core) dropInherited() {
+	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
@@ -95,12 +95,12 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	hadSection := func(m messaging.MemberID) bool {
 		return m == source || states[m].Running && states[m].Lineage == states[source].Lineage
 	}
-	vouches := func(m messaging.MemberID) bool { return hadSection(m) && states[m].Continuous }
+	keptQuorum := func(m messaging.MemberID) bool { return hadSection(m) && states[m].Continuous }
 	switch {
-	case c.hasTerms() && !slices.ContainsFunc(c.sync.voters, vouches):
+	case c.hasTerms() && !slices.ContainsFunc(c.sync.voters, keptQuorum):
 		c.setContinuity(interrupted)
-	case !vouches(c.self):
-		c.setContinuity(vouched)
+	case !keptQuorum(c.self):
+		c.setContinuity(inherited)
 	}
 }
 
@@ -112,11 +112,11 @@ func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:
 		c.dropGrants()
-		c.setContinuity(vouched)
+		c.setContinuity(inherited)
 	case own != nil && own.Quorate && !own.NeedsDevice && own.Seq == report.Seq && c.standingOf(c.self) > standingWeak:
 		c.setContinuity(continuous)
 	case report.Interrupted:
-		c.withdrawVouching()
+		c.dropInherited()
 	}
 }
 

@@ -22,7 +22,7 @@ func (w *simCluster) countDeviceVotes(view *messaging.QuorumView, part int) {
 	view.Quorate = view.TotalVotes >= view.Quorum
 }
 
-// voteFor gives the quorum device's vote to a partition, and tells all nodes.
+// voteFor makes the quorum device vote for a partition, and notifies all nodes.
 func (w *simCluster) voteFor(part int) {
 	w.tieBreaker = func(p int) bool { return p == part }
 	for _, n := range w.nodes {

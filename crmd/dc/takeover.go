@@ -14,7 +14,7 @@ import (
 // quorum device, however, it can regain quorum alone. Its status section may then show a node as down that has taken
 // over all resources in the meantime.
 
-// DoubtAbsentNodes tells the DC that absent nodes may have had quorum and fenced this partition by its watchdogs. The
+// DoubtAbsentNodes records that absent nodes may have had quorum and fenced this partition by its watchdogs. The
 // next plan with quorum then fences those nodes, even if the CIB shows them as down.
 func (d *Controller) DoubtAbsentNodes() { d.transitions.doubtsAbsent = true }
 

@@ -30,7 +30,7 @@ func (l *Node) mayHaveDeviceRival() bool {
 // mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
 //
 // A node that was fenced counts, because it may boot by itself, or may have been idle and never been reset. So does a
-// ring member whose CIB daemon may not be running. A node that left cleanly does not count. Otherwise the last node
+// ring member whose CIB daemon may not be running. A node that left cleanly is ignored. Otherwise the last node
 // would be reset whenever a cluster is stopped in maintenance mode. With wait_for_all, a node outside the ring cannot
 // regain quorum alone, but a ring member may never lose it.
 func (l *Node) mayJoinDeviceRival(n messaging.Node) bool {

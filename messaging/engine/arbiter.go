@@ -61,7 +61,7 @@ func (e *Engine) stallLimit() time.Duration {
 	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
 }
 
-// withdrawIfStalled gives up quorum and withdraws from arbitration if this node has had no ring for
+// withdrawIfStalled drops quorum and withdraws from arbitration if this node has had no ring for
 // too long because its disk does not store the ring number. The node would otherwise keep the quorum
 // of its last ring, and the device would never give its vote to the ring that the other nodes formed.
 func (e *Engine) withdrawIfStalled() {
