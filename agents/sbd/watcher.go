@@ -28,6 +28,7 @@ var (
 	// ErrSilent is the error for a disk that hangs or is too slow.
 	ErrSilent   = errors.New("the disk does not answer in time")
 	errClaiming = errors.New("this node is still claiming a slot on the disk")
+	errDelayed  = errors.New("this node claims a slot on the disk after SBD_DELAY_START")
 	errStale    = errors.New("the disk holds a poison pill that was written before this node started; the pill will be cleared after msgwait")
 	// ErrUnclean means that the node was fenced and may not start until an administrator
 	// clears its mailbox.
@@ -51,8 +52,8 @@ type diskState struct {
 	timeouts       Timeouts      // the timeouts in the last valid header
 	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
 	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
-	// seenEmpty is set once the mailbox has been seen empty since startup. Any poison pill that is
-	// found after that is new and must be obeyed.
+	// seenEmpty is set once the mailbox has been seen empty since startup, or once this Watcher has claimed the slot.
+	// Any poison pill that is found after that is new and must be obeyed.
 	seenEmpty  bool
 	stale      Slot
 	staleSince time.Duration
@@ -148,13 +149,11 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 		return w.releaseUnsafeSlot(r, at), fmt.Errorf("this disk has the timeouts %+v, but this node uses %+v: "+
 			"format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
-		d.claimSettlesAt = r.Ended + w.timeouts.Allocate
-		claim, err := r.Claim(w.settings.Node)
-		return claim, cmp.Or(err, errClaiming)
+		return w.claimSlot(d, r)
 	case !w.started && r.Began < d.claimSettlesAt:
 		return nil, errClaiming
 	}
-	d.seenEmpty, d.stale = w.started, Slot{}
+	d.seenEmpty, d.stale = d.seenEmpty || w.started, Slot{}
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
@@ -162,6 +161,19 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
 	// node.
 	return r.messageWrite(at, Clear, "", 0), nil
+}
+
+// claimSlot returns a write that claims a slot on a disk where this node has none. The node may have freed its slot
+// because it left resources active, and a sender can succeed as soon as the slot exists again. The Watcher therefore
+// obeys every poison pill in the new slot, even before it has started. It does not claim the slot during the startup
+// delay, because the watchdog is not armed then.
+func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
+	if !w.started && r.Ended < w.began+w.Delay() {
+		return nil, errDelayed
+	}
+	d.seenEmpty, d.claimSettlesAt = true, r.Ended+w.timeouts.Allocate
+	claim, err := r.Claim(w.settings.Node)
+	return claim, cmp.Or(err, errClaiming)
 }
 
 // adoptTimeouts switches to the timeouts t if the Watcher has none yet, or if a majority of the disks have them. The
@@ -231,7 +243,7 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	if !w.started && enough && now >= w.began+w.Delay() {
 		w.started = true
 		for i, d := range w.disks {
-			w.disks[i].seenEmpty = now < d.feedUntil
+			w.disks[i].seenEmpty = d.seenEmpty || now < d.feedUntil
 		}
 	}
 	switch {

@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/agents/sbd"
+)
+
+// startInBackground starts an executor without waiting until it is ready. The returned function stops it.
+func (m *machine) startInBackground(delay string) (stop func()) {
+	g := &Guard{Paths: m.tree, Clock: m.boot, Log: m.Log, Watchdog: m.Watchdog, End: m.End}
+	v := sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n one", "SBD_DELAY_START": delay}
+	ctx, cancel := context.WithCancel(m.t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		unwatch, _ := g.Watch(ctx, v, func(string) {}) // The tests check only whether the machine is reset.
+		<-ctx.Done()
+		unwatch()
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
+}
+
+// The node has freed its slot and left resources active. Its stack starts again while a peer with an outdated record
+// is fencing it.
+func TestPoisonPillIsNotIgnoredWhileDetachedNodeStarts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		delay     string
+		pillAfter time.Duration
+	}{
+		"after the start":          {delay: "no", pillAfter: 5 * time.Second},
+		"while it claims its slot": {delay: "no"},
+		"during the start delay":   {delay: "60", pillAfter: 20 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, func(m *machine) {
+				m.detach()
+				m.stop()
+				m.stop = m.startInBackground(tt.delay)
+				m.advance(tt.pillAfter, nil)
+				if m.sendPill() == nil && m.ended.Load() == nil {
+					m.t.Error("the poison pill counts as delivered, but the node still runs its resources")
+				}
+			})
+		})
+	}
+}
