@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -30,12 +31,20 @@ func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	return doubtful == 0 || v.Quorum.TotalVotes >= v.Quorum.Quorum+doubtful
 }
 
+// hasOldMemberWithoutController reports whether a node that was also in the previous ring has no controller. Such a node may have
+// been in another ring meanwhile, and may have given it a quorum to fence this node. The nodes that have just entered
+// the ring are ignored, because this node's earlier quorum did not depend on them.
+func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
+	return slices.ContainsFunc(c.view.Peers.All(), func(n *peer.Node) bool {
+		return n.Ring && !n.Online() && !slices.Contains(entered, n)
+	})
+}
+
 // noteMissedQuorum records that a quorum may have existed without this node until now.
 func (c *Core) noteMissedQuorum() {
 	v := c.view
 	c.distrustRecords()
 	c.noteMissedOrders()
-	c.node.NoteMissedOrders()
 	v.Fences.NoteMissedQuorum()
 	// The absent nodes may have had quorum until now, and may still be stopping their resources.
 	for _, n := range v.Peers.All() {

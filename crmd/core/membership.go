@@ -58,6 +58,9 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		switch {
 		case v.Quorum.Quorate && !c.keptQuorum(cc.Left):
 			c.noteMissedQuorum()
+			if len(cc.Left) > 0 { // Members without a controller are checked in onQuorum.
+				c.node.NoteMissedOrders()
+			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
 			// The new members may have acted for the cluster without this node. A device may answer before the quorum
 			// view of the merged ring arrives.
@@ -203,6 +206,9 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		c.distrustRecords()
 	case !had, isNewRing && !c.keptQuorum(nil):
 		c.noteMissedQuorum()
+		if !had || c.hasOldMemberWithoutController(entered) {
+			c.node.NoteMissedOrders()
+		}
 	}
 	for _, n := range entered {
 		v.Log(step.Info, "node entered the ring", "node", n.Name, "id", n.ID)
