@@ -125,12 +125,14 @@ func (l *Node) isArmed() bool {
 
 // wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog
 // should have. The record is retracted before a timeout change, because the executor disarms a
-// watchdog that rejects the new timeout.
+// watchdog that rejects the new timeout. The change waits while a retraction would have no effect, so that the
+// node can still be fenced with its old timeout.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	failed := w.armed == 0 && w.note != ""
+	changesTimeout := w.armed > 0 && w.armed != timeout && !l.mayHaveDeviceRival()
 	switch {
-	case timeout == 0 || failed || w.armed > 0 && w.armed != timeout || l.isDetaching():
+	case timeout == 0 || failed || changesTimeout || l.isDetaching():
 		return recordRetracted
 	case l.isArmed():
 		return resetTime(w.armed, leaseLength(l.Timeouts)).String()

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/messaging"
+)
+
+// changeTimeoutWithoutNode3 returns three nodes with a quorum device that lets a single node have quorum. Node3 is down,
+// and the watchdog timeout has since been changed from 5 s to 10 s.
+func changeTimeoutWithoutNode3(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster(t, 5, 3, watchdogConfig())
+	c.editView = func(v *messaging.QuorumView) {
+		v.ExpectedVotes, v.Quorum, v.Flags = 5, 3, []string{"Qdevice"}
+		v.TotalVotes, v.Quorate = v.TotalVotes+2, true
+	}
+	c.bootAndSettle()
+	c.runFor(10 * time.Second)
+	c.crash(2)
+	c.runFor(time.Minute)
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "20s")
+	c.runFor(time.Minute)
+	return c
+}
+
+func TestWatchdogFencesWhileATimeoutChangeWaitsForAnAbsentNode(t *testing.T) {
+	c := changeTimeoutWithoutNode3(t)
+	c.prefer(c.nodes[1])
+	c.crash(1)
+	c.waitFor("recovery", time.Minute, c.allRunning)
+}
+
+func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
+	c := changeTimeoutWithoutNode3(t)
+	wantTimeout := func(want time.Duration) {
+		if got := fencing.Armed(c.dc().core.view.NodeState("1")); got != want || c.resets > 0 {
+			c.fatalf("the timeout is %v, want %v; %d resets", got, want, c.resets)
+		}
+	}
+	wantTimeout(5 * time.Second)
+	c.boot(2)
+	c.runFor(time.Minute)
+	wantTimeout(10 * time.Second)
+}
