@@ -21,8 +21,14 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	if err := b.checkOutsideRing(ev.Node); err != nil {
 		return err
 	}
-	if remote := b.Remote(ev.Node); remote != "" && len(b.Holders(remote)) > 0 {
+	switch remote := b.Remote(ev.Node); {
+	case remote == "":
+	case len(b.Holders(remote)) > 0:
 		return fmt.Errorf("%w: remote node %s is connected: stop or delete its resource first", crmd.ErrInvalid, ev.Node)
+	case b.Runs(remote) && b.Options.Bool("stonith-enabled"):
+		// The removal would delete the history that keeps these resources from starting elsewhere.
+		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
+			crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
 		return crmd.ErrNoDC

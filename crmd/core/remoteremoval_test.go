@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
 )
 
 func (c *cluster) deleteAndSettle(xpath string) {
@@ -46,5 +47,29 @@ func TestResourcesAreNotLockedToARemovedNode(t *testing.T) {
 				c.fatalf("the resource of the removed node was down for %v", took)
 			}
 		})
+	}
+}
+
+// The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
+func TestLostRemoteNodeIsRemovedOnlyOnceItIsDown(t *testing.T) {
+	c := withEditedRemotes(t)
+	far := c.remote("far")
+	c.fenceOK = func(string) bool { return false }
+	c.cutRemote(far, time.Hour)
+	c.runFor(time.Minute)
+	c.deleteAndSettle("//primitive[@id='far']")
+	isRemoved := func() bool {
+		c.dc().handleEvent(step.RemoveNode{Token: 7777, Node: "far"})
+		c.runFor(time.Minute)
+		return c.dc().core.view.NodeState("far") == nil
+	}
+	if isRemoved() {
+		c.fatalf("far was removed although it has not been fenced")
+	}
+	c.crashRemote(far)
+	c.dc().handleEvent(step.ConfirmFenced{Token: 7778, Node: "far"})
+	c.runFor(time.Minute)
+	if !isRemoved() {
+		c.fatalf("far was not removed although it is down")
 	}
 }
