@@ -43,6 +43,9 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		c.view.Log(step.Info, "clearing the fencing history", "target", m.FenceForget.Target, "by", n.Name)
 		c.view.Fences.Clear(m.FenceForget.Target)
 		c.calls.Cleared(m.FenceForget.ID)
+		if c.dc != nil {
+			c.dc.FenceHistoryCleared()
+		}
 	case m.FenceManual != nil:
 		c.view.Log(step.Warn, "an administrator has confirmed that a node is down",
 			"target", m.FenceManual.Target, "client", m.FenceManual.Client)

@@ -103,3 +103,7 @@ func (d *Controller) FenceDescribed() {
 	d.warnings.recheckDevices()
 	d.fencer.resumeUnfencings()
 }
+
+// FenceHistoryCleared requests a scheduler run. The history may have been the only place that showed what blocks a
+// recovery, and the new plan records that reason again if it still applies.
+func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }

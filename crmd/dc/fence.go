@@ -21,8 +21,7 @@ import (
 )
 
 func newFencer(c *view.Cluster) *fencer {
-	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), postponed: map[string]string{}}
-	f.unfenceIDs = map[string]string{}
+	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), unfenceIDs: map[string]string{}}
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	return f
@@ -166,19 +165,17 @@ func (f *fencer) fireFencing(a *graph.Action) {
 }
 
 // postponeUnfencing skips an unfencing action if it is not safe now, and reports whether it has skipped the action.
-// If an administrator may have to step in, it also adds the reason to the fencing history once, so that the cluster
-// status shows the reason.
+// If an administrator may have to step in, it also makes the reason the target's latest entry in the fencing history, so
+// that the cluster status shows the reason.
 func (f *fencer) postponeUnfencing(a *graph.Action) bool {
 	target := a.OnNode
 	why, lasting := f.whyNotUnfence(a)
 	if why == "" {
-		delete(f.postponed, target)
 		return false
 	}
 	f.Log(step.Info, "postponing the unfencing of a node", "target", target, "why", why)
 	f.transitions.skipAction(a)
-	if lasting && f.postponed[target] != why {
-		f.postponed[target] = why
+	if latest := f.Fences.History(target); lasting && (len(latest) == 0 || latest[0].Why != why) {
 		f.sendOutput(fencing.Postpone(fencing.Request{
 			ID: f.Cfg.NewID(), Target: target, Action: "on", Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		}, why, f.Now.Wall))

@@ -30,7 +30,6 @@ type fencer struct {
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
 	unfenceIDs    map[string]string // for each lowercase target, the ID of the request for its latest unfencing action
 	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
-	postponed     map[string]string // for each target, the reason for postponing its unfencing that was last announced
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 }
