@@ -10,11 +10,13 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -52,14 +54,35 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 }
 
 func (j *joins) listNode(n *peer.Node, then func(cib.Version, error)) {
+	j.writer.writeThen("node "+n.Name, nodeEntry(n.UUID(), n.Name), then)
+}
+
+// nodeEntry returns a request that writes a node's entry in the nodes section.
+func nodeEntry(uuid, name string) cib.Request {
 	e := document.New("nodes")
-	document.Add(e, "node", "id", n.UUID(), "uname", n.Name)
-	j.writer.writeThen("node "+n.Name, cib.Request{
-		Op:        cib.OpModify,
-		Section:   "nodes",
-		CanCreate: true,
-		Data:      document.Compact(e),
-	}, then)
+	document.Add(e, "node", "id", uuid, "uname", name)
+	return cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}
+}
+
+// restoreUnfencedNodes restores the missing entry of each cluster node that is not known to be down, for example after
+// an older configuration was loaded. The scheduler ignores the state of a node that has no entry, so it would start
+// the node's resources elsewhere without fencing it.
+func (s *nodeStates) restoreUnfencedNodes() {
+	if !s.Options.Bool("stonith-enabled") {
+		return
+	}
+	listed := document.Section(s.Root, "nodes")
+	for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
+		uuid, name := document.ID(state), document.Get(state, "uname")
+		isListed := document.ChildWith(listed, "node", "id", uuid) != nil || attrs.NodeID(s.Root, name) != uuid
+		if isListed || s.removing[name] || value.True(document.Get(state, "remote_node")) {
+			continue
+		}
+		if document.Get(state, "expected") == "member" || s.Runs(uuid) {
+			s.Log(step.Warn, "adding a node back to the nodes section of the CIB because it may still run resources", "node", name)
+			s.writer.write("node "+name, nodeEntry(uuid, name))
+		}
+	}
 }
 
 // restoreMembers restores the node entries, feature sets and boot IDs of members that the CIB has lost.

@@ -161,6 +161,7 @@ func (s *nodeStates) verifyCIB() {
 	s.writer.repeatAttrs()
 	s.lastQuorum = ""
 	s.joins.restoreMembers()
+	s.restoreUnfencedNodes()
 	s.restoreRemoteStates()
 	s.recordCutOffs()
 	s.syncQuorum()
