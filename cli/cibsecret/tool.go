@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/remote"
 )
@@ -95,12 +96,7 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	case "unstash":
 		return c.unstash(ctx)
 	}
-	// Remove the reference from the configuration before deleting the secret. The
-	// configuration must never refer to a secret that does not exist.
-	if err := c.configure(ctx, "-d", c.key.Param); err != nil {
-		return err
-	}
-	return c.removeSecret(ctx)
+	return c.removeSecret(ctx, "-d", c.key.Param)
 }
 
 // runCrmResource runs crm_resource on the resource, and returns the output and exit code.
@@ -214,13 +210,22 @@ func (c *invocation) unstash(ctx context.Context) error {
 	if c.configuredValue(ctx) != secret.Placeholder {
 		c.io.Printf("WARNING: resource %s parameter %s not set as secret, but we have local value so proceeding anyway\n", c.key.Resource, c.key.Param)
 	}
-	if err := c.configure(ctx, "-p", c.key.Param, "-v", value); err != nil {
-		return err
-	}
-	return c.removeSecret(ctx)
+	return c.removeSecret(ctx, "-p", c.key.Param, "-v", value)
 }
 
-func (c *invocation) removeSecret(ctx context.Context) error {
+// removeSecret changes the configuration with the given arguments of crm_resource, so that it no longer refers to the
+// secret, and then deletes the secret. In between, it waits for the cluster: the change may restart the resource, and
+// the stop runs with the old parameters, so it still needs the secret.
+func (c *invocation) removeSecret(ctx context.Context, change ...string) error {
+	if err := c.configure(ctx, change...); err != nil {
+		return err
+	}
+	if !c.noCIB && cibsource.File(c.io) == "" {
+		if output, code := c.runCrmResource(ctx, "--wait"); code != exit.OK {
+			return exit.Errorf(code, "ERROR: the configuration was changed, but the secret was kept because the resource may "+
+				"need it to stop; run 'cibsecret delete --no-cib %s %s' after its restart: %s", c.key.Resource, c.key.Param, output)
+		}
+	}
 	if err := c.store.Remove(c.key); err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)
 	}
