@@ -57,9 +57,11 @@ func (k *invocation) move() error {
 	case there && !k.o.force:
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
-	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing the existing preference
+	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing a ban
 		return err
 	}
+	// Lift a ban from the destination first, and then replace the existing preference in one write. The scheduler
+	// runs after each write, and could move the resource elsewhere if it saw no preference.
 	if err := k.removeCLIConstraints(k.n, false); err != nil {
 		return err
 	}
@@ -153,7 +155,7 @@ func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs
 		document.Add(rule, "date_expression", "id", ids.end, "operation", "lt", "end", end)
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
-	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
+	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil {
 		req.Op = cib.OpReplace // replace the old constraint, because OpModify cannot add or remove its rule
 	}
 	return k.write(req)
@@ -196,7 +198,6 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 		if err := k.write(cib.Request{Op: cib.OpDelete, XPath: pathIfUnchanged(loc)}); err != nil {
 			return err
 		}
-		k.removed = append(k.removed, document.ID(loc))
 	}
 	return nil
 }
@@ -218,7 +219,8 @@ func pathIfUnchanged(loc *etree.Element) string {
 }
 
 // isCLIConstraint reports whether a location constraint was created by --move or --ban for the
-// selected resource. If n is not nil, only constraints for that node match.
+// selected resource. If n is not nil, only constraints for that node match. The preference does not
+// match during a move, which replaces it.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource
@@ -227,7 +229,7 @@ func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	subject := k.constraintResourceID()
 	switch {
 	case id == "cli-prefer-"+subject:
-		return n == nil || k.o.force || k.o.verb == "move" || locationNode(loc) == n.Name
+		return k.o.verb != "move" && (n == nil || k.o.force || locationNode(loc) == n.Name)
 	case n != nil:
 		return id == fmt.Sprintf("cli-ban-%s-on-%s", subject, n.Name)
 	}

@@ -58,10 +58,7 @@ type invocation struct {
 	n     *status.Node     // the node named by --node, or nil
 	body  []*etree.Element // the body of the XML result
 	// errors collects nonfatal problems, which are reported in the XML output.
-	errors []string
-	// removed holds the IDs of the constraints that this command has already deleted. They are
-	// tracked here because the tool's copy of the CIB is not updated.
-	removed []string
+	errors  []string
 	written bool // the CIB has acknowledged a write of this command
 }
 
