@@ -82,19 +82,34 @@ func (k *invocation) restart() error {
 }
 
 // restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
-// previous target-role.
+// previous target-role. It does the same for each member whose own target-role would keep it running.
 func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id := top.ID
 	k.o.arg = "target-role"
-	role, err := k.placeOf(top, "meta_attributes")
+	var (
+		changed []pairPlace
+		err     error
+	)
+	for _, r := range append([]*status.Resource{top}, k.descendantsWithAttribute(top, "meta_attributes")...) {
+		var role pairPlace
+		if role, err = k.placeOf(r, "meta_attributes"); err != nil {
+			break
+		}
+		if r != top && !role.keepsRunning() {
+			continue
+		}
+		changed = append(changed, role)
+		if err = k.runUninterruptibly(func() error { return k.setRole(r, attrs.StoppedForRestart) }); err != nil {
+			break
+		}
+	}
+	if err == nil {
+		err = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
+	}
+	for _, role := range changed {
+		err = errors.Join(err, k.runUninterruptibly(func() error { return k.restoreRole(role) }))
+	}
 	if err != nil {
-		return err
-	}
-	stop := k.runUninterruptibly(func() error { return k.setRole(top, attrs.StoppedForRestart) })
-	if stop == nil {
-		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
-	}
-	if err := errors.Join(stop, k.runUninterruptibly(func() error { return k.restoreRole(role) })); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
@@ -145,6 +160,12 @@ func (k *invocation) setRole(r *status.Resource, role string) error {
 	return k.setParameter()
 }
 
+// keepsRunning reports whether the nvpair exists and holds a target-role other than Stopped.
+func (p pairPlace) keepsRunning() bool {
+	role := document.Get(p.existing, "value")
+	return role != "" && !strings.EqualFold(role, "Stopped")
+}
+
 // restoreRole undoes the restart's write of target-role to the given nvpair. It leaves the nvpair alone if another
 // client has changed its value in the meantime.
 func (k *invocation) restoreRole(p pairPlace) error {
@@ -153,7 +174,7 @@ func (k *invocation) restoreRole(p pairPlace) error {
 		XPath: "/cib/configuration/resources//meta_attributes/nvpair[@id=" + xpath.Literal(p.id) + "]" +
 			"[@value=" + xpath.Literal(attrs.StoppedForRestart) + "]",
 	}
-	if former := document.Get(p.existing, "value"); former != "" && !strings.EqualFold(former, "Stopped") {
+	if p.keepsRunning() {
 		req.Op, req.Data = cib.OpReplace, document.Compact(p.existing)
 	}
 	if err := k.write(req); exit.Of(err) != exit.NoSuch {
