@@ -9,8 +9,13 @@ import (
 
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 )
+
+// RecheckFence returns an error if the order for a device run is no longer valid. A run can start its agent several
+// times, for queries and retries, and the target may return in between. Call it before each start that could act.
+func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
 // ownRuns returns the fence device runs that this node reports in its vote, or nil if it has none.
 //

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine"
@@ -110,9 +111,21 @@ func (e *Engine) fence(x step.RunFence) {
 		t.Stop()
 	}
 	if err == nil {
-		err = e.cfg.Fencer.Fence(e.ctx, x.Device, x.Run.Action, x.Run.Target, x.Run.Timeout)
+		ctx := fencer.WithCheck(e.ctx, func() error { return e.recheckFence(x) })
+		err = e.cfg.Fencer.Fence(ctx, x.Device, x.Run.Action, x.Run.Target, x.Run.Timeout)
 	}
 	e.post(step.FenceRan{ID: x.Run.ID, Op: x.Run.Op, Err: err})
+}
+
+// recheckFence returns an error if no further agent may be started for a device run.
+func (e *Engine) recheckFence(x step.RunFence) error {
+	withdrawn, err := queryLoop(e.ctx, e, func() error { return e.core.RecheckFence(x) })
+	if withdrawn == nil {
+		return err
+	}
+	e.cfg.Log.Warn("canceled a fencing action before starting the fence agent",
+		"target", x.Run.Target, "device", x.Run.Device, "why", withdrawn.Error())
+	return withdrawn
 }
 
 // alertTimeout limits how long starting an alert agent may take.

@@ -61,6 +61,22 @@ type job struct {
 	deadline time.Duration
 }
 
+type checkKey struct{}
+
+// WithCheck returns a context that makes [Fencer.Fence] call check before it starts the action, and before each retry.
+// If check returns an error, no further attempt is made. An agent that is already running is not interrupted.
+func WithCheck(ctx context.Context, check func() error) context.Context {
+	return context.WithValue(ctx, checkKey{}, check)
+}
+
+// runCheck calls the function that was passed to [WithCheck], if there is one.
+func runCheck(ctx context.Context) error {
+	if check, ok := ctx.Value(checkKey{}).(func() error); ok {
+		return check()
+	}
+	return nil
+}
+
 // Fence runs an action of a device against a target, with the configured number of retries. If the configuration
 // does not say whether the device can fence the target, Fence asks the device first. The timeout covers all of
 // these steps. The action "status" only checks that the target could be fenced.
@@ -71,6 +87,9 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 	}
 	if action == "status" {
 		return f.checkPoweredOn(ctx, j)
+	}
+	if err := runCheck(ctx); err != nil {
+		return err
 	}
 	res := f.runAction(ctx, j, j.remap(action), j.deadline-f.Clock.Now())
 	if succeeded(res) {
@@ -139,17 +158,17 @@ func (f *Fencer) runAction(ctx context.Context, j *job, action string, timeout t
 	})
 }
 
-// retry retries the given function until it succeeds, the timeout expires or
-// all tries are used up.
+// retry retries the given function until it succeeds, the timeout expires,
+// all tries are used up or the check of [WithCheck] fails.
 func (f *Fencer) retry(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
 		res := do(max(left, time.Millisecond))
 		left = timeout - (f.Clock.Now() - began)
-		if !fence.MayRetry(tried, tries, left, timeout, res) || !f.sleep(ctx) {
+		if !fence.MayRetry(tried, tries, left, timeout, res) || !f.sleep(ctx) || runCheck(ctx) != nil {
 			return res
 		}
-		left -= retryPause
+		left = timeout - (f.Clock.Now() - began)
 	}
 }
 

@@ -116,6 +116,14 @@ func (l *Node) runDelayed() {
 	}
 }
 
+// RecheckFence returns an error if the order for a device run that has begun is no longer valid.
+func (l *Node) RecheckFence(a step.RunFence) error {
+	if why := l.whyObsolete(&a.Run, a.Device); why != "" {
+		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
+	}
+	return nil
+}
+
 // whyObsolete returns the reason to withdraw an order to run a fence device, or "" if the order is
 // still valid.
 func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
