@@ -89,7 +89,8 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 	tools := map[string]func(context.Context, *cli.IO, []string) int{
 		"crm_ticket": crmticket.Run, "crm_resource": crmresource.Run, "stonith_admin": stonith.Run,
 	}
-	for _, tool := range append(crm.Tools(crm.Options{}), cibtool.Tools(cibtool.Options{})...) {
+	noTools := func(string) (cli.Tool, bool) { return cli.Tool{}, false }
+	for _, tool := range append(crm.Tools(crm.Options{Find: noTools}), cibtool.Tools(cibtool.Options{})...) {
 		tools[tool.Name] = tool.Run
 	}
 	var out bytes.Buffer

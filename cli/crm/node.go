@@ -278,8 +278,12 @@ func deleteNode(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	if n := c.FindNode(args[0]); n != nil && n.Online {
+	switch n := c.FindNode(args[0]); {
+	case n == nil:
+	case n.Online:
 		return fmt.Errorf("node %s is active; stop the cluster there first", args[0])
+	case n.Unclean && c.Options.FencingEnabled && !sh.confirm("%s has not been fenced. If it still runs resources, data may be lost. Is it down", n.Name):
+		return fmt.Errorf("node %s has not been fenced and may still run resources; make sure that it is off, then use 'crm -F'", n.Name)
 	}
 	return sh.runTool(ctx, "crm_node", "--force", "-R", args[0])
 }
