@@ -177,17 +177,27 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
+// IsShared reports whether an element of the configuration refers to the set with id-ref.
+func IsShared(root, set *etree.Element) bool {
+	for e := range document.All(document.Child(root, "configuration"), set.Tag) {
+		if ref, ok := document.Lookup(e, "id-ref"); ok && ref == document.ID(set) {
+			return true
+		}
+	}
+	return false
+}
+
 // HomeSet returns the ID of the attribute set that should receive a new nvpair. The set may not exist
 // yet. If anySet is true and the owner element has sets, the first one is chosen. Otherwise the set
 // with the usual ID is preferred.
 //
-// Two kinds of sets are never chosen: references to another set, and sets with a rule, in which the
-// nvpair might not take effect.
+// Three kinds of sets are never chosen: references to another set, sets with a rule, in which the
+// nvpair might not take effect, and shared sets, in which it would also affect other elements.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {
 		id := document.ID(set)
-		if id == "" || !Always(set) {
+		if id == "" || !Always(set) || IsShared(root, set) {
 			continue
 		}
 		if id == usual || anySet {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/internal/value"
@@ -139,9 +140,9 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 
 // setPair sets a name-value pair on an element. It considers only the element's unconditional
 // attribute sets, which have neither a rule nor an id-ref. It updates the pair in every such set that
-// has it. If none has it, the pair is added to the first one.
+// has it. If none has it, the pair is added to the first one that no other element shares.
 //
-// If the element has no unconditional set, setPair creates one, with the given ID if that ID is free.
+// If the element has no such set, setPair creates one, with the given ID if that ID is free.
 // The new set is inserted before the others, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
@@ -150,7 +151,8 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 		}
 		return
 	}
-	if len(unconditionalSets(e, tag)) == 0 {
+	own := slices.DeleteFunc(unconditionalSets(e, tag), func(set *etree.Element) bool { return attrs.IsShared(c.Root(), set) })
+	if len(own) == 0 {
 		set, at := document.New(tag), len(e.Child)
 		if setID != "" && !c.taken(setID) {
 			document.Set(set, "id", setID)
@@ -160,8 +162,9 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 		}
 		e.InsertChildAt(at, set)
 		c.assignIDs(e, nil)
+		own = append(own, set)
 	}
-	document.Add(unconditionalSets(e, tag)[0], "nvpair", "name", name, "value", value)
+	document.Add(own[0], "nvpair", "name", name, "value", value)
 	c.assignIDs(e, nil)
 }
 
