@@ -77,13 +77,33 @@ func (r *Resource) DisplacedFailures() []string {
 	}
 	var ids []string
 	for id, e := range r.Records {
-		succeeded := document.Get(e, "op-status") == "0" && document.Get(e, "rc-code") == strconv.Itoa(status.TargetRC(e))
-		if id != r.failureID() && status.HistoryInterval(e) > 0 && !IsPending(e) && !succeeded {
+		if id != r.failureID() && status.HistoryInterval(e) > 0 && !IsPending(e) && !isSuccess(e) {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
 	return ids
+}
+
+// isSuccess reports whether a record shows the result that the DC expected.
+func isSuccess(record *etree.Element) bool {
+	return document.Get(record, "op-status") == "0" && document.Get(record, "rc-code") == strconv.Itoa(status.TargetRC(record))
+}
+
+// EndMonitor notes that the recurring operation with the given operation key was canceled or replaced. Call it before
+// the operation's regular record is deleted or overwritten. If the resource's last failure comes from that operation,
+// and no one-shot operation has followed, the method marks the failure's record and returns it. Otherwise it returns
+// nil, as it does if r is nil.
+func (r *Resource) EndMonitor(key string) *etree.Element {
+	if r == nil {
+		return nil
+	}
+	failure, own, last := r.Records[r.failureID()], r.Records[key], r.Last()
+	if document.Get(failure, "operation_key") != key || last != nil && !IsPending(last) && follows(last, failure) {
+		return nil
+	}
+	status.MarkCanceled(failure, isSuccess(own) && status.NewerOp(own, failure) > 0)
+	return failure
 }
 
 // DropClearedFailures removes the failures of one-shot operations that have already been cleared from the CIB.

@@ -368,6 +368,9 @@ func (r *Resource) Container() string { return r.Given["CRM_meta_container"] }
 // dropStaleMonitors forgets the records of recurring operations that the executor
 // no longer repeats, so that the scheduler schedules them again.
 func (r *Resource) dropStaleMonitors() {
+	if failure := r.Records[r.failureID()]; status.HistoryInterval(failure) > 0 && !r.isOfRunningMonitor(failure) {
+		r.EndMonitor(document.Get(failure, "operation_key"))
+	}
 	for id, e := range r.Records {
 		iv := document.Get(e, "interval")
 		if iv == "" || iv == "0" || strings.HasSuffix(id, "_last_failure_0") {

@@ -85,6 +85,7 @@ func (l *machine) invokeCancel(a *graph.Action, key string) {
 			l.ack(key, err.Error(), cib.Version{})
 			return
 		}
+		l.endMonitor(rsc, id)
 		l.history.ForgetRecord(rsc, id)
 		if r := l.history.Resource(rsc); r != nil {
 			delete(r.Recurring, id)
@@ -263,6 +264,9 @@ func (l *machine) prepare(op lrmd.Op) {
 		l.forgetDisplacedFailures(op.Resource)
 	}
 	if op.Interval > 0 {
+		if key := history.OpKey(op.Resource, op.Action, op.Interval); r.Recurring[key].UserData != op.UserData {
+			l.endMonitor(op.Resource, key)
+		}
 		l.trackMonitors(op)
 	}
 	l.requestMetadata(op)

@@ -141,6 +141,21 @@ func (l *machine) forgetDisplacedFailures(rsc string) {
 	}
 }
 
+// endMonitor notes in the record of a monitor's failure, if there is one, that the monitor was canceled or replaced.
+func (l *machine) endMonitor(rsc, key string) {
+	if failure := l.history.Resource(rsc).EndMonitor(key); failure != nil {
+		l.amendRecord(rsc, failure)
+	}
+}
+
+// amendRecord writes the new attributes of a record to the CIB. It changes nothing if the CIB no longer has a record of
+// the same operation, for example because the DC has cleared a failure or recorded a timeout.
+func (l *machine) amendRecord(rsc string, record *etree.Element) {
+	path := view.RecordPath(l.uuid, rsc, document.ID(record)) +
+		fmt.Sprintf("[@transition-magic='%s']", document.Get(record, "transition-magic"))
+	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: path, Data: document.Compact(record)}, nil)
+}
+
 // discardReload removes the pending record of a reload whose resource needs a probe, and notifies the DC.
 func (l *machine) discardReload(op lrmd.Op) {
 	l.withdrawRecord(l.history.Know(op.Resource, op.Agent), op, func(v cib.Version, _ error) {

@@ -93,7 +93,9 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 		}
 		task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
 		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance) {
-			r.scheduleCancel(op, task, interval, n)
+			if !status.IsCanceled(op) {
+				r.scheduleCancel(op, task, interval, n)
+			}
 			continue
 		}
 		if interval > 0 && r.Operation(task, interval, false) != nil && status.CanceledByRoleChange(op, ops) {

@@ -108,7 +108,7 @@ func (h *entry) isStillFailing() bool {
 		return false
 	}
 	failure, ok := h.c.newEntry(h.r, h.n, op)
-	if !ok || failure.intervalMS == 0 || failure.isSuperseded() {
+	if !ok || failure.intervalMS == 0 || failure.isSuperseded() || namesItself(op, RecoveredAttr) {
 		return false
 	}
 	latest := document.ChildWith(op.Parent(), "lrm_rsc_op", "id", failure.key)

@@ -99,6 +99,9 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	onFail := OnFailIgnore
 	for _, op := range ops {
 		c.unpackOp(r, n, op, &lastFailure, &onFail)
+		if success := erasedSuccess(op); success != nil {
+			c.unpackOp(r, n, success, &lastFailure, &onFail)
+		}
 	}
 	if r.Role > RoleStarted && showsFailedDemotion(ops) {
 		r.Set(DemoteFailed)
@@ -220,7 +223,7 @@ func (c *Cluster) recordRecurringOps(n *Node, r *Resource, start, stop int, ops 
 		return
 	}
 	for i, op := range ops {
-		if start < stop && i <= stop || i < start {
+		if start < stop && i <= stop || i < start || IsCanceled(op) {
 			continue
 		}
 		ms := uintAttr(op, "interval")

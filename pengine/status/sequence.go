@@ -26,8 +26,10 @@ const (
 	// reload, a simulated failure, a failed probe, or a pending or failed stop.
 	RoleAttr = "op-role"
 	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's
-	// operation began.
+	// operation began. The failure of a canceled monitor names itself if the monitor had succeeded again.
 	RecoveredAttr = "op-recovered"
+	// canceledAttr marks the failure of a monitor that no longer runs. It holds the ID of that failure.
+	canceledAttr = "op-canceled"
 	// StartedPrefix marks the attributes that preserve data about a resource's start. A promotion
 	// or demotion overwrites the start's history entry. The new entry therefore keeps the start's
 	// operation name and digests in attributes with this prefix.

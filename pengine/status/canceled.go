@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A monitor that has failed has two history entries. Its regular entry is deleted or overwritten when the monitor is
+// canceled, but the failure stays. The failure must then say that the monitor no longer runs, and whether the monitor
+// had succeeded again.
+
+// MarkCanceled notes in the failure entry of a monitor that the monitor no longer runs. The recovered argument is true
+// if the monitor has succeeded since the failure.
+func MarkCanceled(failure *etree.Element, recovered bool) {
+	document.Set(failure, canceledAttr, failureID(failure))
+	if recovered {
+		document.Set(failure, RecoveredAttr, failureID(failure))
+	}
+}
+
+// IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
+func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
+
+// namesItself reports whether an attribute of a failure entry holds the ID of that failure. Any other value was left
+// behind by an earlier failure.
+func namesItself(failure *etree.Element, attr string) bool {
+	id := document.Get(failure, attr)
+	return id != "" && id == failureID(failure)
+}
+
+// erasedSuccess reconstructs the successful result that followed the failure of a canceled monitor. It returns nil if
+// there was no such result.
+func erasedSuccess(failure *etree.Element) *etree.Element {
+	if !namesItself(failure, RecoveredAttr) {
+		return nil
+	}
+	success := document.Clone(failure)
+	document.Set(success, "id", historyKey(failure))
+	document.Set(success, "op-status", strconv.Itoa(int(ExecDone)))
+	document.Set(success, "rc-code", strconv.Itoa(TargetRC(failure)))
+	return success
+}
