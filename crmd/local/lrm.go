@@ -33,6 +33,7 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 		kept, lost := l.splitLostResults(snap)
 		l.history.Restore(kept, l.NodeState(l.uuid))
 		l.adoptRunning(snap)
+		l.requestMetadataOfRestored()
 		for _, r := range lost {
 			l.LRMResult(r)
 		}

@@ -31,6 +31,32 @@ func (l *machine) requestMetadata(op lrmd.Op) {
 	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
 }
 
+// requestMetadataOfRestored requests the metadata of the agents whose resources were started before this controller. No
+// result waits for the answer, because [machine.completeDigests] can add the digests later.
+func (l *machine) requestMetadataOfRestored() {
+	requested := map[lrmd.Agent]bool{}
+	for _, r := range l.history.Resources() {
+		if a := r.StartedBy; a.Class == "ocf" && !a.IsConnection() && !requested[a] {
+			requested[a] = true
+			l.Emit(step.Metadata{On: l.on, Agent: a})
+		}
+	}
+}
+
+// completeDigests updates the records of an agent's active resources that were built without its metadata.
+func (l *machine) completeDigests(name lrmd.Agent, meta *history.Metadata) {
+	for _, r := range l.history.Resources() {
+		if r.StartedBy != name {
+			continue
+		}
+		for _, e := range r.CompleteDigests(meta) {
+			if l.mayWriteHistory() {
+				l.amendRecord(r.ID, e)
+			}
+		}
+	}
+}
+
 // GotMetadata handles an agent's metadata, which is XML text.
 func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
 	a := l.agent(name)
@@ -44,6 +70,7 @@ func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
 		a.asked = false // request it again before the agent's next operation
 	}
 	a.meta = &meta
+	l.completeDigests(name, a.meta)
 	held := a.held
 	a.held = nil
 	for _, res := range held {
