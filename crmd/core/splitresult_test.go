@@ -5,6 +5,7 @@ package core
 
 import (
 	"errors"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -79,6 +80,8 @@ func TestRepeatedResultDoesNotApplyToTheReturnedTarget(t *testing.T) {
 				}
 			}
 
+			// The scenario needs one order of several races, whatever random numbers the steps above have used.
+			c.rng = rand.New(rand.NewPCG(1, 0))
 			client.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off", Timeout: 2 * time.Minute})
 			c.runFor(50 * time.Millisecond)
 			c.split(map[int]int{client.i: 1})
