@@ -332,7 +332,7 @@ func (n *notification) createUp(r *rsc) {
 }
 
 func (n *notification) notifyOn(r *rsc, on *node, op, done *action) *action {
-	if op == nil || done == nil || !on.Online || !op.is(runnable) {
+	if op == nil || done == nil || !on.Online || !op.is(runnable) || r.s.isHeldOutOfReach(on) {
 		return nil
 	}
 	a := r.s.opAction(r, graph.NotifyKey(r.ID, op.meta.get("notify_type"), op.meta.get("notify_operation")), op.task,
@@ -342,6 +342,17 @@ func (n *notification) notifyOn(r *rsc, on *node, op, done *action) *action {
 	order(op, a, relOrdered)
 	order(a, done, relOrdered)
 	return a
+}
+
+// isHeldOutOfReach reports whether n is a remote or guest node whose connection runs on a lost node that this partition
+// cannot fence. Such a node still appears online, but a notification to it would never be delivered, and would keep the
+// other instances from stopping. For compatibility, the result is always false for a CIB that comes from Pacemaker.
+func (s *scheduler) isHeldOutOfReach(n *node) bool {
+	if n.Connection == nil {
+		return false
+	}
+	holder := n.Connection.CurrentNode()
+	return holder != nil && !holder.Online && !s.c.CanFence(holder) && s.c.IsRunByQuorate()
 }
 
 func (n *notification) postOn(r *rsc, on *node) {

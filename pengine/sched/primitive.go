@@ -75,6 +75,11 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 		s.fenceNode(n, "resources are in unknown state and the connection failed to start", false)
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
 		n.Online = n.Online || !n.AwaitsConnection() || s.mayHideResources(n)
+		if !n.Online {
+			// An attempt to connect does not count as load. The attempts move from node to node for as long as
+			// the remote node is down, and each one would otherwise displace a resource that has no stickiness.
+			s.placed[r.assigned.node.Index]--
+		}
 		if !n.Seen && (n.Online || !n.HistoryLost(s.c)) {
 			n.Unclean = false
 		}

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import "testing"
+
+func TestAttemptToConnectDoesNotDisplaceOtherResources(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+primitive p
+location fence f n2 100
+location connection far n1 100
+location ban p far -INFINITY
+ran n1 p start
+ran n2 p monitor rc=7 target=7
+xml nodes <node id="far" uname="far" type="remote"/>
+`
+	const state = `xml status <node_state id="far" uname="far" remote_node="true" `
+	// Both nodes have one other resource, so p leaves n1 only if far counts too.
+	const second = "\nprimitive other ocf:pacemaker:remote\nlocation second other n1 100\nran n1 other start\nlocation ban2 p other -INFINITY"
+	t.Run("the remote node is down", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="false" absent="true" node_fenced="1"/>`+second)
+		w.checkAbsent(t, "p_stop_0")
+	})
+	t.Run("the remote node is connected", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="true" absent="false"/>`+"\nran n1 far start"+second)
+		w.checkOrder(t, "p_stop_0@n1", "p_start_0@n2")
+	})
+}
+
+func TestRemoteNodeIsNotifiedOnlyIfItsConnectionCanBeTakenOver(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+clone c meta.notify=true
+  primitive p
+location ban c n2 -INFINITY
+ran n1 far start
+ran n2 p start
+xml status <node_state id="far" uname="far" remote_node="true" in_ccm="true" absent="false"><lrm id="far"><lrm_resources/></lrm></node_state>
+ran far p start
+`
+	const notification = "p_pre_notify_stop_0@far"
+	t.Run("without quorum", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, "lost", "quorum 0\n"+config)
+		w.checkAbsent(t, notification)
+		w.checkOrder(t, "p_pre_notify_stop_0@n2", "p_stop_0@n2")
+	})
+	t.Run("with quorum", func(t *testing.T) {
+		scheduleOnTwoNodes(t, "lost", config).checkOrder(t, notification, "p_stop_0@n2")
+	})
+}
