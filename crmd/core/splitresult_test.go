@@ -5,7 +5,6 @@ package core
 
 import (
 	"errors"
-	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -73,15 +72,17 @@ func TestRepeatedResultDoesNotApplyToTheReturnedTarget(t *testing.T) {
 			c.modify("constraints", `<rsc_location id="idle" rsc-pattern="r[0-9]" node="`+client.name+`" score="-INFINITY"/>`)
 			c.prefer(host)
 			c.runFor(5 * time.Second)
+			// The oldest controller wins an election. The DC therefore keeps its role when the client's node returns,
+			// and the client's node becomes the next DC.
+			c.killCRM(client.i, 100*time.Millisecond)
+			c.runFor(5 * time.Second)
 			for _, n := range c.nodes {
 				if n != dc && n != client {
-					c.killCRM(n.i, 100*time.Millisecond) // The client's node becomes the next DC.
+					c.killCRM(n.i, 100*time.Millisecond)
 					c.runFor(5 * time.Second)
 				}
 			}
 
-			// The scenario needs one order of several races, whatever random numbers the steps above have used.
-			c.rng = rand.New(rand.NewPCG(1, 0))
 			client.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off", Timeout: 2 * time.Minute})
 			c.runFor(50 * time.Millisecond)
 			c.split(map[int]int{client.i: 1})
