@@ -87,11 +87,9 @@ func (c *Config) Set(path, value string) error {
 	if len(parts) > 3 || slices.Contains(parts, "") {
 		return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 	}
-	for nv := range document.All(o.Element, "nvpair") {
-		if document.Get(nv, "name") == rest {
-			document.Set(nv, "value", value)
-			return nil
-		}
+	if nv := findPair(o.Element, rest); nv != nil {
+		document.Set(nv, "value", value)
+		return nil
 	}
 	if len(parts) == 1 {
 		return fmt.Errorf("Attribute not found: %s", path)
@@ -132,7 +130,14 @@ func (c *Config) Paths() []string {
 	return out
 }
 
+// findPair returns an nvpair with the given name, or nil. It prefers the element's own sets to those of its members
+// and operations.
 func findPair(e *etree.Element, name string) *etree.Element {
+	for set := range document.Children(e, "") {
+		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {
+			return nv
+		}
+	}
 	for nv := range document.All(e, "nvpair") {
 		if document.Get(nv, "name") == name {
 			return nv
