@@ -334,6 +334,13 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	if !ok && sh.force {
 		return nil
 	}
+	if users := conf.TemplateUsers(id); len(users) > 0 { // they are deleted with the template
+		for _, user := range sh.currentlyActive(ctx, users) {
+			if err := sh.removeOne(ctx, user, true, force); err != nil {
+				return err
+			}
+		}
+	}
 	// Only deleting a primitive or a bundle stops a service. The members of a deleted group or clone
 	// remain in the configuration.
 	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle")

@@ -73,13 +73,15 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	} else {
 		c.replace(old, e)
 	}
+	var ids []string
 	for i, m := range members {
 		at := document.ChildWith(e, grammar.Member, "id", document.ID(m)).Index()
 		e.RemoveChildAt(at)
 		e.InsertChildAt(at, members[i])
-		if old == nil {
-			c.transferConstraints(document.ID(m), o.ID)
-		}
+		ids = append(ids, document.ID(m))
+	}
+	if old == nil && len(ids) > 0 {
+		c.transferConstraints(ids, o.ID)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/crm/grammar"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // resourceAttributes lists the XML attributes with which constraints name a resource, such as rsc.
@@ -28,77 +29,72 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints changes the constraints on one resource so that they refer to
-// another resource.
-func (c *Config) transferConstraints(from, to string) {
+// transferConstraints changes the constraints on any one of the listed resources so that they refer to another
+// resource. A constraint on several of them cannot be expressed in that way, and is left alone. The exception is an
+// order or colocation that names nothing else, which is deleted.
+func (c *Config) transferConstraints(from []string, to string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
-		touched := false
-		for _, a := range resourceAttributes {
-			if con.Tag == a.tag && document.Get(con, a.attr) == from {
-				document.Set(con, a.attr, to)
-				touched = true
-			}
-		}
-		for ref := range document.All(con, "resource_ref") {
-			if document.ID(ref) == from {
-				document.Set(ref, "id", to)
-				touched = true
-			}
-		}
-		if touched {
-			c.simplifyConstraint(con)
+		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
+		listed := slices.DeleteFunc(slices.Clone(named), func(id string) bool { return !slices.Contains(from, id) })
+		switch {
+		case len(listed) == 1:
+			renameReferences(con, listed[0], to)
+		case len(listed) > 1 && len(listed) == len(named) && resourcesNeeded(con) > 1:
+			c.dropDangling(con)
 		}
 	}
 }
 
-// simplifyConstraint removes duplicate resources from a constraint, and deletes the constraint
-// if too few resources remain. If the constraint no longer needs resource sets, it is rewritten
-// without them.
-func (c *Config) simplifyConstraint(con *etree.Element) {
-	seen := map[string]bool{}
-	var refs []*etree.Element
-	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
-		for _, ref := range set.ChildElements() {
-			if seen[document.ID(ref)] {
-				set.RemoveChild(ref)
-				continue
-			}
-			seen[document.ID(ref)] = true
-			refs = append(refs, ref)
+// resourcesNeeded returns the number of resources that a constraint names in its simple form.
+func resourcesNeeded(con *etree.Element) (n int) {
+	for _, a := range resourceAttributes {
+		if con.Tag == a.tag {
+			n++
 		}
-		if len(set.ChildElements()) == 0 {
+	}
+	return n
+}
+
+// simplifyConstraint tidies a constraint after a resource was removed from its sets. It deletes the constraint if
+// too few resources remain, and rewrites it without sets if that does not change its meaning.
+func (c *Config) simplifyConstraint(con *etree.Element) {
+	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
+		if document.Child(set, "resource_ref") == nil {
 			con.RemoveChild(set)
 			c.invalidate()
 		}
 	}
-	first, second, ends := "", "", 0
-	for _, a := range resourceAttributes {
-		if con.Tag == a.tag {
-			first, second = second, document.Get(con, a.attr)
-			ends++
-		}
-	}
-	// setsOnly is true if the constraint lists all of its resources in resource sets.
-	setsOnly := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
-	switch {
-	case setsOnly && len(refs) >= ends && len(refs) > 0:
-		if len(refs) == ends && con.Tag != "rsc_location" && !isParallelPair(refs) {
-			c.removeResourceSets(con, refs)
-		}
-	case setsOnly || ends == 2 && first == second:
+	refs := slices.Collect(document.All(con, "resource_ref"))
+	switch needed := resourcesNeeded(con); {
+	case slices.ContainsFunc(refs, c.needsSet):
+	case len(refs) < needed:
 		c.dropDangling(con)
+	case len(refs) == needed && con.Tag != "rsc_location":
+		c.removeResourceSets(con, refs)
 	}
 }
 
-// isParallelPair reports whether the first two resource references belong to the same resource set,
-// and that set has sequential=false.
-func isParallelPair(refs []*etree.Element) bool {
-	return len(refs) > 1 && refs[0].Parent() == refs[1].Parent() && document.Get(refs[0].Parent(), "sequential") == "false"
+// needsSet reports whether a resource_ref says something that the simple form of a constraint cannot. That is the
+// case for a tag or template, for members of a set that are not sequential, and for a set with its own options.
+func (c *Config) needsSet(ref *etree.Element) bool {
+	if o, ok := c.Find(document.ID(ref)); ok && !grammar.IsResource(o.Element) {
+		return true
+	}
+	set := ref.Parent()
+	return slices.ContainsFunc(set.Attr, func(a etree.Attr) bool {
+		if a.Key == "sequential" {
+			return !value.True(a.Value) && len(set.ChildElements()) > 1
+		}
+		return !slices.Contains([]string{"id", "role", "action", "require-all"}, a.Key)
+	})
 }
 
 // removeResourceSets converts a constraint from resource sets to the simple form, which names the
 // resources in attributes.
 func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
+	if con.Tag == "rsc_colocation" && refs[0].Parent() == refs[1].Parent() {
+		slices.Reverse(refs) // within a set, each resource is placed with the one before it
+	}
 	i := 0
 	for _, a := range resourceAttributes {
 		if con.Tag != a.tag {
@@ -111,6 +107,10 @@ func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 			}
 		}
 		i++
+	}
+	// The default action of a set is start, but then-action defaults to first-action.
+	if document.Get(con, "first-action") != "" && document.Get(con, "then-action") == "" {
+		document.Set(con, "then-action", "start")
 	}
 	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
 		con.RemoveChild(set)
@@ -146,11 +146,9 @@ func (c *Config) Delete(id string) error {
 	if !ok {
 		return c.missing(id, "")
 	}
-	if o.Kind.Name == "rsc_template" {
-		for _, p := range slices.Collect(document.All(c.section("resources", false), "primitive")) {
-			if document.Get(p, "template") == o.ID {
-				c.remove(p)
-			}
+	for _, user := range c.TemplateUsers(o.ID) {
+		if p, ok := c.Find(user); ok {
+			c.remove(p.Element)
 		}
 	}
 	heir := ""
@@ -164,10 +162,21 @@ func (c *Config) Delete(id string) error {
 		c.section("resources", true).AddChild(child)
 	}
 	if heir != "" {
-		c.transferConstraints(o.ID, heir)
+		c.transferConstraints([]string{o.ID, heir}, heir)
 	}
 	c.remove(o.Element)
 	return nil
+}
+
+// TemplateUsers returns the IDs of the primitives that are based on a template.
+func (c *Config) TemplateUsers(template string) []string {
+	var ids []string
+	for p := range document.All(c.section("resources", false), "primitive") {
+		if used, ok := document.Lookup(p, "template"); ok && used == template {
+			ids = append(ids, document.ID(p))
+		}
+	}
+	return ids
 }
 
 // remove deletes an element and cleans up after it. Constraints and tags stop referring to the
@@ -263,19 +272,24 @@ func (c *Config) Rename(id, to string) error {
 	case c.taken(to):
 		return fmt.Errorf("%s: id is already in use", to)
 	}
-	for e := range document.All(c.configuration(), "") {
+	renameReferences(c.configuration(), o.ID, to)
+	document.Set(o.Element, "id", to)
+	c.invalidate()
+	return nil
+}
+
+// renameReferences changes all references to an object within an element.
+func renameReferences(within *etree.Element, id, to string) {
+	for e := range document.All(within, "") {
 		for _, attr := range references[e.Tag] {
-			if document.Get(e, attr) == o.ID && (e.Tag != "role" || isReference(e)) {
+			if document.Get(e, attr) == id && (e.Tag != "role" || isReference(e)) {
 				document.Set(e, attr, to)
 			}
 		}
 		if e.Tag == "fencing-level" {
-			renameDevice(e, o.ID, to)
+			renameDevice(e, id, to)
 		}
 	}
-	document.Set(o.Element, "id", to)
-	c.invalidate()
-	return nil
 }
 
 func renameDevice(level *etree.Element, id, to string) {
