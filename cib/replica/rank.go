@@ -62,7 +62,9 @@ func (s statements) rank(members []messaging.MemberID) choice {
 //
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
-//   - It is still current: m's group has quorum, or most of its voters (see record.Voter) are present.
+//   - Most of its voters (see record.Voter) are present, or m's group has quorum and a write that no majority
+//     has shared. Quorum alone is not enough, because a quorum device also votes for an outdated node. The
+//     other node may then have been downgraded after it received all of m's writes.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -73,7 +75,7 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 		if st.Record.ID != rec.ID {
 			continue
 		}
-		if st.InTerm || st.Survivor {
+		if (st.InTerm || st.Survivor) && st.Record.hasUnsharedWrite() {
 			return true
 		}
 		if st.Record.Voter {
@@ -81,6 +83,11 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 		}
 	}
 	return 2*countAmong(witnesses, rec.Voters) > len(rec.Voters)
+}
+
+// hasUnsharedWrite reports whether the latest write was made without a majority, and no major [term] has begun since.
+func (r *record) hasUnsharedWrite() bool {
+	return r.Written.withoutMajority() && r.Written.Term.Major >= r.Term.Major
 }
 
 // bestOfIdentity returns the member that has the best document. All candidates' documents must have
