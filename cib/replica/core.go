@@ -303,6 +303,7 @@ func (c *Core) submit(id uint64, m message) {
 		c.act(&Answer{ID: id, Err: err})
 		return
 	}
+	c.gainTermsBefore(&m)
 	c.seq++
 	all := m.All
 	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, all || c.echoAll

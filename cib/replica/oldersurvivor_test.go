@@ -64,3 +64,45 @@ func TestUpgradedNodeThatMissedWritesLosesMergeAgainstOlderRelease(t *testing.T)
 	w.bootOlderNode(newer)
 	w.wantNothingLost()
 }
+
+// The last node of the older release leaves, and the others acknowledge one write. The node is then upgraded, and
+// accepts more writes than that without quorum.
+func TestFirstWriteAfterOlderReleaseLeavesSurvivesMerge(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	w.quiet = true
+	first, last := w.nodes[0], w.nodes[2]
+	w.upgrade(first)
+	w.upgrade(w.nodes[1])
+	w.isolate(last)
+	w.drain()
+	w.commit(first, 1)
+	for range compareAfter {
+		w.handle(first, &Tick{})
+		w.drain()
+	}
+	w.upgrade(last)
+	w.commit(last, 3)
+	w.healAndDrain()
+	w.wantNothingLost()
+}
+
+// One node is off while the other is downgraded, acknowledges a write with the device's vote, and is upgraded again.
+// The outdated node starts first and gets the vote, but accepts no writes.
+func TestWriteDuringDowngradeSurvivesOutdatedNodeWithQuorum(t *testing.T) {
+	w, outdated, newer := newOlderPair(t)
+	w.upgrade(outdated)
+	w.upgrade(newer)
+	w.commit(newer, 1)
+	w.crash(outdated)
+	w.releases = withoutTerms
+	w.upgradeWithQuorum(newer)
+	w.commit(newer, 1)
+	w.releases = nil
+	w.crash(newer)
+	w.upgradeWithQuorum(outdated)
+	w.upgrade(newer)
+	w.wantNothingLost()
+	if len(w.safe) != 3 {
+		t.Errorf("acknowledged with quorum: %v, want three writes", w.safe)
+	}
+}

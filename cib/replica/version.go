@@ -87,6 +87,19 @@ func negotiateVersion(
 	return t
 }
 
+// gainTermsBefore starts a synchronization ahead of an administrator's write if the last member without terms has left.
+// Such a write causes a synchronization in any case (see [Core.noteOutcome]). If the write came first, it would get no
+// [stamp], and the departed member's document could replace it in a merge.
+func (c *Core) gainTermsBefore(m *message) {
+	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
+		return
+	}
+	lacksTerms := func(id messaging.MemberID) bool { return c.negotiated.supportedBy[id].Newest < versionTerms }
+	if effectOfRepetition(m.Req) == repeatsConfig && !slices.ContainsFunc(c.members, lacksTerms) {
+		c.resync()
+	}
+}
+
 func includes(r protocol.Range, v protocol.Version) bool { return r.Oldest <= v && v <= r.Newest }
 
 // applyNegotiation adopts the result of the version negotiation. It reports whether this
