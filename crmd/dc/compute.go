@@ -52,7 +52,7 @@ func (t *transitions) maybeRunScheduler() {
 	if t.blockedBy() != "" {
 		return
 	}
-	if t.clearRemoteShutdowns() || t.markDoubtedNodesLost() {
+	if t.clearRemoteShutdowns() || t.dropDoubtedStatus() {
 		return
 	}
 	t.Input(fsa.InPECalc, t.why)
