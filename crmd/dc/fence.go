@@ -24,6 +24,7 @@ func newFencer(c *view.Cluster) *fencer {
 	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), unfenceIDs: map[string]string{}}
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
+	f.coordinator.DevicesOn = f.Devices
 	return f
 }
 

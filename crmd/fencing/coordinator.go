@@ -98,6 +98,8 @@ type Coordinator struct {
 	Observe func(target string) Target
 	// The Standing function, if set, returns whether this partition may act for the whole cluster.
 	Standing func() Standing
+	// DevicesOn, if set, returns the devices with their parameters evaluated for the node that is about to run one.
+	DevicesOn func(node string) []Device
 
 	log   *Log
 	ops   map[string]*op
@@ -316,14 +318,15 @@ func (c *Coordinator) resumeWaiting(m callContext) {
 }
 
 func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
+	options := c.deviceOn(node, st.device).Options
 	r := Run{
 		ID: c.newID(), Op: o.req.ID,
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
-		Timeout: st.device.Options.Timeout(st.action, o.req.Timeout),
+		Timeout: options.Timeout(st.action, o.req.Timeout),
 	}
 	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {
-		r.DelayBase, r.DelayLimit = st.device.Options.Delay(st.action, o.req.Target)
+		r.DelayBase, r.DelayLimit = options.Delay(st.action, o.req.Target)
 		r.DelayBase += o.req.Delay
 		r.DelayLimit += o.req.Delay
 		o.req.Delay = 0
@@ -334,6 +337,17 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})
 	}
 	m.out.Runs = append(m.out.Runs, r)
+}
+
+// deviceOn returns a device as it is configured for a node. Rules can give each node its own delays and timeouts.
+func (c *Coordinator) deviceOn(node string, d Device) Device {
+	if c.DevicesOn == nil {
+		return d
+	}
+	if found, ok := findDevices(c.DevicesOn(node), []string{d.ID}); ok {
+		return found[0]
+	}
+	return d
 }
 
 // Answered handles the result of running a fence device.

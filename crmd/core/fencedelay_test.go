@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+func TestDelayAndTimeoutFollowTheRulesForTheNodeThatRunsTheDevice(t *testing.T) {
+	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
+		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
+		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)
+		c.configure("resources", `<resources><primitive id="fence"><instance_attributes id="own">
+<rule id="rule"><expression id="on" attribute="#uname" operation="eq" value="`+ruleNode+`"/></rule>
+<nvpair id="delay" name="pcmk_delay_base" value="20s"/><nvpair id="limit" name="pcmk_reboot_timeout" value="77s"/>
+</instance_attributes></primitive></resources>`)
+		c.fenceRuns = nil
+		c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
+		took := c.waitFor("the device", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
+		timeout := c.fenceRuns[0].Run.Timeout
+		if (took >= 20*time.Second) != applies || (timeout == 77*time.Second) != applies {
+			t.Errorf("with a rule for %s, node1 ran the device after %v with a timeout of %v", ruleNode, took, timeout)
+		}
+	}
+}
