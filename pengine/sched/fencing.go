@@ -113,14 +113,16 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// unfence schedules the unfencing of a node. This is needed, for example, after the definition of a
-// fence device has changed.
+// unfence schedules the unfencing of a node. If r is not nil, the reason is that the definition of r has changed. That
+// counts only if r unfences nodes and the change affects the unfencing, because an unfencing restarts the node's resources.
 func (s *scheduler) unfence(r *rsc, n *node, reason string) {
-	if !s.c.EnableUnfencing || r != nil && !r.Is(status.FenceDevice) {
+	if !s.c.EnableUnfencing || r != nil && !r.Unfences() {
 		return
 	}
 	if n != nil && n.Online && !n.Unclean && !n.Shutdown {
-		s.fenceOp(n, "on", false, reason, false)
+		if r == nil || s.c.UnfencingDigest(r.Resource, n).Result != status.DigestSame {
+			s.fenceOp(n, "on", false, reason, false)
+		}
 		return
 	}
 	if r != nil {

@@ -54,8 +54,8 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	switch {
 	case !has:
 		d.Result = DigestUnknown
-	case strings.Contains(all, d.Summary):
-	case strings.Contains(n.Attrs["#digests-secure"], d.SecureSummary):
+	case r.isInSummaries(all, d.All):
+	case r.isInSummaries(n.Attrs["#digests-secure"], d.Secure):
 		d.Notes = append(d.Notes, "Only 'private' parameters to "+r.ID+" for unfencing "+n.Name+" changed")
 	default:
 		d.Result = DigestChanged
@@ -66,6 +66,14 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 		d.Notes = append(d.Notes, "notice: Unfencing node "+n.Name+" because the definition of "+r.ID+" changed")
 	}
 	return d
+}
+
+// isInSummaries reports whether a list of summaries has the given hash for this fence device. It ignores the instance
+// numbers of a cloned device, because the clone gains an instance with each new node.
+func (r *Resource) isInSummaries(list, hash string) bool {
+	return slices.ContainsFunc(strings.Split(list, ","), func(summary string) bool {
+		return strings.HasPrefix(summary, r.XMLID()+":") && strings.HasSuffix(summary, ":"+r.Meta["type"]+":"+hash)
+	})
 }
 
 // UnfencingNotes describes the changes to unfencing devices for each node that has to be fenced.

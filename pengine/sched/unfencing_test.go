@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/internal/terse"
+)
+
+const storageDevice = "primitive disk stonith:fence_scsi meta.provides=unfencing params.devices=a op.monitor=60s"
+
+// unfencedNode returns a settled cluster whose only node has been unfenced. It runs the resource "app", a power
+// switch and the given storage device.
+func unfencedNode(t *testing.T, storage string) *etree.Element {
+	t.Helper()
+	root, err := terse.CIB(`option dc-version=2.1.5-quorate
+option startup-fencing=false
+node n1 transient.unfenced=0 transient.digests=none
+primitive power stonith:fence_ipmilan params.ip=a op.monitor=60s
+primitive app
+` + storage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, root := runTransition(t, root)
+	for _, s := range g.Synapses {
+		if a := s.Actions[0]; a.Attr("CRM_meta_stonith_action") == "on" {
+			document.Set(document.ByID(root, "nvpair", "status-1-unfenced"), "name", "#node-unfenced")
+			document.Set(document.ByID(root, "nvpair", "status-1-digests"), "name", "#digests-all")
+			setValue(root, "status-1-unfenced", "1")
+			setValue(root, "status-1-digests", a.Attr("CRM_meta_digests_all"))
+		}
+	}
+	if steps := stackSteps(afterResults(t, root).Result.Graph); len(steps) > 0 {
+		t.Fatalf("the cluster has not settled: %q", steps)
+	}
+	return root
+}
+
+func TestOnlyParametersOfUnfencingDeviceRestartResources(t *testing.T) {
+	for name, c := range map[string]struct {
+		change   func(root *etree.Element)
+		restarts bool
+	}{
+		"parameter of the storage device": {func(root *etree.Element) { setValue(root, "disk-params-devices", "b") }, true},
+		"parameter of the power switch":   {func(root *etree.Element) { setValue(root, "power-params-ip", "b") }, false},
+		"timeout of the monitors": {func(root *etree.Element) {
+			for op := range document.All(document.Section(root, "resources"), "op") {
+				document.Set(op, "timeout", "77s")
+			}
+		}, false},
+		"new node": {func(root *etree.Element) {
+			document.Add(document.Section(root, "nodes"), "node", "id", "2", "uname", "n2")
+		}, false},
+	} {
+		for kind, storage := range map[string]string{"primitive": storageDevice, "clone": "clone disks\n  " + storageDevice} {
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				root := unfencedNode(t, storage)
+				c.change(root)
+				steps := stackSteps(afterResults(t, root).Result.Graph)
+				if got := slices.Contains(steps, "stop app on n1"); got != c.restarts {
+					t.Errorf("app restarts: got %v, want %v; the steps are %q", got, c.restarts, steps)
+				}
+			})
+		}
+	}
+}
