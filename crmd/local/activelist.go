@@ -34,7 +34,10 @@ func (l *machine) unconfigured(ids []string) []string {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
-		return config.FindResource(status.StripInstance(id), status.MatchBasename) != nil
+		if base := status.StripInstance(id); base != id {
+			id = base + ":0" // An instance beyond clone-max is not given up, because its clone is still configured.
+		}
+		return config.IsConfigured(id, l.on != 0)
 	})
 }
 

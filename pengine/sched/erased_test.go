@@ -4,6 +4,7 @@
 package sched_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +72,42 @@ func TestPromotionWaitsForRemovedUnprobedReplica(t *testing.T) {
 			}
 			text := oneReplica + strings.NewReplacer(edits...).Replace(runningReplicas)
 			scheduleWithActiveList(t, "", list, text).checkOrder(t, "b-podman-1_stop_0@n1", "p_promote_0@b-0")
+		})
+	}
+}
+
+func TestNotificationDoesNotTakeThePlaceOfAProbe(t *testing.T) {
+	const listed, notified = "p/ocf/pacemaker/Dummy", "ran n1 p notify"
+	w := scheduleWithActiveList(t, "", listed, "option enable-startup-probes=false\nprimitive p\nlocation l p n2 100\n"+notified)
+	w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n2")
+	if w = scheduleWithActiveList(t, "", listed, notified); w["p_stop_0@n1"] == nil {
+		t.Errorf("the removed resource is not stopped in %v", w)
+	}
+}
+
+func TestListedResourceIsStoppedIfNoProbeWouldUseItsName(t *testing.T) {
+	const unique = "clone c meta.globally-unique=true meta.clone-max=2\n  primitive p"
+	for name, tc := range map[string]struct{ id, config, want string }{
+		"surplus instance":            {"p:2", unique, "stop"},
+		"primitive became a clone":    {"p", unique, "stop"},
+		"clone became a primitive":    {"p:1", "primitive p", "stop"},
+		"group has taken the ID":      {"p", "group p\n  primitive q", "stop"},
+		"primitive moved to a bundle": {"p", oneReplica, "stop"},
+		"unique instance":             {"p:1", unique, "monitor"},
+		"anonymous instance":          {"p", "clone c\n  group g\n    primitive p", "monitor"},
+		"container of a bundle":       {"b-podman-0", oneReplica, "monitor"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleWithActiveList(t, "", tc.id+"/ocf/pacemaker/Dummy", tc.config)
+			var tasks []string
+			for key := range w {
+				if id, task, _ := strings.Cut(key, "_"); strings.HasPrefix(id, tc.id) && strings.HasSuffix(task, "_0@n1") {
+					tasks = append(tasks, strings.TrimSuffix(task, "_0@n1"))
+				}
+			}
+			if !slices.Contains(tasks, tc.want) || tc.want != "stop" && slices.Contains(tasks, "stop") {
+				t.Errorf("the actions are %v, want a %s", tasks, tc.want)
+			}
 		})
 	}
 }

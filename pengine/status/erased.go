@@ -22,7 +22,7 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
 		switch {
 		case c.hasResult(n, e.ID):
-		case c.isConfigured(e.ID):
+		case c.IsConfigured(e.ID, n.Remote):
 			n.Unprobed = append(n.Unprobed, e.ID)
 		case e.Type != "": // a resource cannot be stopped if its agent is unknown
 			n.removedUnprobed = append(n.removedUnprobed, e)
@@ -32,16 +32,32 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 
 // hasResult reports whether a resource has a history on a node, and none of its operations there is pending.
 func (c *Cluster) hasResult(n *Node, id string) bool {
-	ops := historyEntries(c.History(n.Name, id))
+	ops := withoutNotifications(c.History(n.Name, id))
 	return len(ops) > 0 && !slices.ContainsFunc(ops, isPendingEntry)
+}
+
+// withoutNotifications returns the entries of an lrm_resource element, except for those of notifications. A
+// notification may end after the history was erased, and its result says nothing about the resource's state.
+func withoutNotifications(history *etree.Element) []*etree.Element {
+	return slices.DeleteFunc(historyEntries(history), func(op *etree.Element) bool { return document.Get(op, "operation") == "notify" })
 }
 
 func isPendingEntry(op *etree.Element) bool {
 	return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending
 }
 
-func (c *Cluster) isConfigured(historyID string) bool {
-	return c.FindResource(StripInstance(historyID), MatchBasename) != nil
+// IsConfigured reports whether an ID from a node's history names a primitive that can be probed on that node. The
+// argument remote is true for a remote or guest node. It is not enough that the ID occurs in the configuration: a group
+// may have taken it, and the instances of a globally unique clone exist only up to clone-max.
+func (c *Cluster) IsConfigured(historyID string, remote bool) bool {
+	r := c.FindResource(historyID, MatchExact)
+	if r == nil {
+		if r = c.FindResource(StripInstance(historyID)+":0", MatchExact); r == nil || r.Is(Unique) {
+			return false
+		}
+	}
+	runsInContainer := r.InBundle() && r.Top(false).Variant == Clone
+	return r.Variant == Primitive && (remote || !runsInContainer)
 }
 
 // withAssumedHistories returns the node_state to unpack for a node. A node may list a resource as active although
@@ -59,7 +75,7 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 	list := document.At(state, "lrm", "lrm_resources")
 	for _, e := range n.removedUnprobed {
 		recorded, assumed := document.ChildWith(list, "lrm_resource", "id", e.ID), assumedHistory(e, n)
-		if assumed == nil || slices.ContainsFunc(historyEntries(recorded), showsState) {
+		if assumed == nil || slices.ContainsFunc(withoutNotifications(recorded), showsState) {
 			continue
 		}
 		if recorded != nil {

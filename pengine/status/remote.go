@@ -21,7 +21,7 @@ const UnprobedAttr = "unprobed"
 // one against the history, because the list is not updated while an older release hosts the connection.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
 	return slices.DeleteFunc(strings.Fields(document.Get(state, UnprobedAttr)), func(id string) bool {
-		return c.hasResult(n, id) || !c.isConfigured(id)
+		return c.hasResult(n, id) || !c.IsConfigured(id, true)
 	})
 }
 
