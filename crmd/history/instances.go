@@ -22,6 +22,10 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
+// ExpectArrival notes that a live migration to this node has been ordered. The resource is on the [Node.ActiveList]
+// until it has been seen active here. A stop does not remove it, because the resource can arrive after that stop.
+func (n *Node) ExpectArrival(id string) { n.arriving[id] = true }
+
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, as it is
 // if an older release has left it running.
@@ -30,7 +34,9 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 // would no longer get rid of the probe failure.
 func (n *Node) ActiveList(except ...string) string {
 	var list []activelist.Entry
-	for _, id := range slices.Sorted(maps.Keys(n.instances)) {
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(n.instances)), maps.Keys(n.arriving))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
 		if i := n.instances[id]; i.Failed && !i.Known() || i.Disowned || slices.Contains(except, id) {
 			continue
 		}

@@ -153,6 +153,8 @@ type Node struct {
 	// instances mirrors the executor's list of resources that may be active. [Node.Forget] does not
 	// change this field.
 	instances lrmd.Instances
+	// The arriving set holds the resources that a live migration may bring to this node. See [Node.ExpectArrival].
+	arriving map[string]bool
 }
 
 // NewNode creates an empty history.
@@ -160,6 +162,7 @@ func NewNode(uuid, name string) *Node {
 	return &Node{
 		uuid: uuid, name: name,
 		resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}, instances: lrmd.Instances{},
+		arriving: map[string]bool{},
 	}
 }
 
@@ -205,6 +208,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r.Given = op.Params
 	n.instances.Observe(res)
 	n.copyInstance(r)
+	if res.Status != lrmd.StatusPending && res.ShowsActive() {
+		delete(n.arriving, op.Resource)
+	}
 	for _, e := range records {
 		r.store(e)
 	}

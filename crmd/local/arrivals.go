@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // A live migration can bring a resource to a node before that node has run any action, and the node's CIB may be too
@@ -29,12 +30,31 @@ func (l *Node) noteMigratableResources() {
 	}
 }
 
-// noteMigrationOrder sets the resourcesMigrate flag if the DC orders a migration to this node. That is needed if this
-// node's CIB does not show allow-migrate yet. Call it for every action, whichever node is to run it. Remote connection
-// resources are ignored, because they arrive only through an action on this node.
+// noteMigrationOrder prepares for a migration to this node, or to a remote node that it holds. Call it for every
+// action, whichever node is to run it. Remote connection resources are ignored, because they arrive only through an
+// action on this node.
 func (l *Node) noteMigrationOrder(m *wire.Invoke) {
-	if a := &m.Action; a.Operation == "migrate_to" && !a.OfConnection() && strings.EqualFold(a.Attr("CRM_meta_migrate_target"), l.name) {
-		l.watchdog.resourcesMigrate = true
+	a := &m.Action
+	if a.Operation != "migrate_to" || a.OfConnection() {
+		return
+	}
+	if target := a.Attr("CRM_meta_migrate_target"); strings.EqualFold(target, l.name) {
+		l.watchdog.resourcesMigrate = true // This node's CIB may not show allow-migrate yet.
+		l.expectArrival(a.Primitive)
+	} else if r := l.remotes[target]; r != nil {
+		r.expectArrival(a.Primitive)
+	}
+}
+
+// expectArrival lists a resource as possibly active on the target of its migration. If the migration is interrupted,
+// the scheduler then probes the target even if probes are turned off.
+func (l *machine) expectArrival(rsc *graph.Primitive) {
+	if rsc == nil {
+		return
+	}
+	l.history.ExpectArrival(rsc.ID)
+	if l.mayWriteHistory() {
+		l.listActive()
 	}
 }
 
