@@ -11,7 +11,7 @@ import (
 // An administrator reformats the disk with shorter timeouts and allocates the slots by hand. One
 // node keeps running with the old, longer watchdog timeout, and then hangs. A sender must not
 // report that node as fenced before its watchdog has fired.
-func TestRunningNodeIsNotReportedFencedAfterDiskGetsShorterTimeouts(t *testing.T) {
+func TestFencingWaitsForOldTimeoutAfterReformat(t *testing.T) {
 	w := newSimCluster(1, 1)
 	n := w.nodes[1]
 	w.disks[0] = image(Timeouts{Watchdog: time.Minute, Allocate: 2 * second, Loop: second, MsgWait: 2 * time.Minute})
