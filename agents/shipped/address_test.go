@@ -5,8 +5,9 @@ package shipped
 
 import "testing"
 
-// A stop removes any valid address that the parser returns. The configured address belongs to instance 0.
-func TestInstanceWithoutAnAddressDoesNotTakeThatOfAnother(t *testing.T) {
+// A stop removes any valid address that the parser returns. The configured address belongs to instance 0. This test
+// covers an instance that has no address of its own.
+func TestCloneInstanceDoesNotUseAnotherInstancesAddress(t *testing.T) {
 	env := map[string]string{
 		"OCF_RESKEY_ip": "192.0.2.254", "OCF_RESKEY_unique_clone_address": "true",
 		"OCF_RESKEY_CRM_meta_globally_unique": "true", "OCF_RESKEY_CRM_meta_clone": "2",

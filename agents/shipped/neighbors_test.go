@@ -92,7 +92,7 @@ func TestFilesystemStopKeepsMountHiddenBeneathIt(t *testing.T) {
 
 // The device file of a disk disappears when the disk is disconnected. The stop must still unmount the
 // disk's bind mounts, because they would keep the file system active.
-func TestFilesystemStopUnmountsBindMountsEvenIfDeviceFileIsGone(t *testing.T) {
+func TestFilesystemStopUnmountsBindMountsOfMissingDisk(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
