@@ -35,7 +35,8 @@ func TestDependentUnitDelaysStopOnlyWhileItIsStopping(t *testing.T) {
 	}
 }
 
-func TestUnitIsNotReportedAsStoppedWhileDependentUnitIsStopping(t *testing.T) {
+// Neither a stop nor a monitor may report a unit as stopped while a dependent (PartOf=) unit is still stopping.
+func TestUnitIsActiveWhileDependentUnitStops(t *testing.T) {
 	for _, action := range []string{"stop", "monitor"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fake{u: unit{load: "loaded", active: "inactive", stoppingPart: "web-main.service"}, jobResult: "done"}

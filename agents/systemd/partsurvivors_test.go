@@ -62,7 +62,7 @@ func serveCalls(conn net.Conn, answer func(*dbus.Message) any) {
 
 // A dependent (PartOf=) unit can leave processes behind if they survive SIGKILL or if it has
 // SendSIGKILL=no. systemd no longer waits for them, but the resource must not count as stopped.
-func TestUnitIsNotReportedAsStoppedWhileDependentUnitHasProcesses(t *testing.T) {
+func TestUnitIsActiveWhileDependentUnitHasProcesses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		killMode  string
 		processes []process
