@@ -113,7 +113,8 @@ func (s *olderService) Do(context.Context, *cibv1.DoRequest) (*cibv1.DoResponse,
 	return &cibv1.DoResponse{}, nil
 }
 
-func TestClientUsesOrdinaryCallsIfFakeDaemonLacksWriteStream(t *testing.T) {
+// A fake daemon does not offer the write stream, so the client must use ordinary calls.
+func TestClientFallsBackToOrdinaryCalls(t *testing.T) {
 	methods := server.Methods()
 	delete(methods, cibv1.Store_Writes_FullMethodName)
 	srv := ipc.NewServer(methods, wire.Errors(), slog.New(slog.DiscardHandler))
