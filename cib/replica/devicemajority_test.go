@@ -8,7 +8,7 @@ import "testing"
 // With the algorithm lms, one node can acknowledge a revocation. The node reboots and joins the ring before its cibd
 // starts. The ring then has quorum without the device, and the other replicas are a majority, but no merge has told
 // them of the revocation.
-func TestGrantIsDroppedIfQuorumReturnsThroughNodeWithoutReplica(t *testing.T) {
+func TestTicketIsDroppedIfNodeWithoutCIBRestoresQuorum(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.revokeAloneAndCrash()
 	w.part[1], w.tieBreaker = 0, func(int) bool { return true }
@@ -22,7 +22,7 @@ func TestGrantIsDroppedIfQuorumReturnsThroughNodeWithoutReplica(t *testing.T) {
 }
 
 // Node 1 reboots while the others keep quorum, so they cannot have missed a revocation.
-func TestGrantIsKeptIfNodeWithoutReplicaJoinsQuorateRing(t *testing.T) {
+func TestTicketIsKeptIfNodeWithoutCIBJoinsQuorateRing(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.crash(w.nodes[0])
 	w.drain()

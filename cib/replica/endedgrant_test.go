@@ -15,7 +15,7 @@ import (
 // The list of ended ticket grants has a limited length, and is full. Nodes 1 and 2 acknowledge another
 // revocation, which node 3 misses because it is cut off. They lose power before the ring notices the
 // split. When the lists are merged, the older entries of node 3 must not push out the new revocation.
-func TestTicketRevocationSurvivesMergeWhenRevocationListIsFull(t *testing.T) {
+func TestFullRevocationListKeepsNewestRevocation(t *testing.T) {
 	for _, earlier := range []int{1, maxRevoked} {
 		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)

@@ -44,7 +44,7 @@ func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 // A minority partition has dropped a ticket grant because its status section is outdated, while the
 // majority still holds the ticket. If a client now revokes the ticket in the minority, the merge must
 // revoke it in the majority too.
-func TestRevokingTicketThatMinorityDroppedEndsGrantInMajority(t *testing.T) {
+func TestTicketRevocationInMinoritySurvivesMerge(t *testing.T) {
 	for name, tc := range map[string]struct {
 		write   func(w *simCluster, n *node)
 		granted bool
@@ -97,7 +97,7 @@ func TestRevokingTicketThatMinorityDroppedEndsGrantInMajority(t *testing.T) {
 // power before node 1 receives that write. The ticket is then granted on node 1. When node 2 returns,
 // the merge cannot tell whether the grant or the revocation came first. It therefore revokes the ticket
 // and logs the reason.
-func TestMergeRevokesTicketAndLogsWhyIfOrderOfGrantIsUnknown(t *testing.T) {
+func TestMergeRevokesTicketIfWriteOrderIsUnknown(t *testing.T) {
 	withControl(t, "node 2 stores a revocation", func(t *testing.T, stores bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet = true

@@ -55,7 +55,7 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 // stored the write, and its last message is lost. Node 2's echo is therefore delivered as a
 // transitional message. The write must not be acknowledged with only two disks, because nodes 3, 4 and
 // 5 then form a majority that lacks it.
-func TestWriteOnTooFewDisksIsNotAcknowledgedAfterMessageLoss(t *testing.T) {
+func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)
 		w.quiet = true

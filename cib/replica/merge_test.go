@@ -101,9 +101,10 @@ func TestLaggingNodeDoesNotReportLostChanges(t *testing.T) {
 	}
 }
 
-// Node 3 is separated twice. In between, it deletes an attribute. During the second separation it deletes
-// another one, and the other nodes set the first one again.
-func TestMergeRemovesOnlyAttributesDeletedDuringTheSeparation(t *testing.T) {
+// A merge removes only the attributes that were deleted during the latest separation. Node 3 is separated twice. In
+// between, it deletes an attribute. During the second separation it deletes another one, and the other nodes set the
+// first one again.
+func TestMergeDoesNotRepeatOldAttributeDeletion(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	first, third := w.nodes[0], w.nodes[2]
 	update := func(n *node, name string, remove bool) {

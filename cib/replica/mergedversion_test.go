@@ -87,7 +87,7 @@ func TestPatchsetEpochsAreCheckedOnlyIfAllReplicasSupportIt(t *testing.T) {
 // An isolated node and the majority each change the configuration, and so reach the same epoch. After the merge, a
 // patchset that was computed from the isolated node's configuration must be refused, because it would undo the
 // majority's acknowledged write.
-func TestPatchsetFromIsolatedNodeDoesNotUndoWriteOfSameEpoch(t *testing.T) {
+func TestPatchsetForDiscardedConfigurationIsRefused(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	first, loser := w.nodes[0], w.nodes[2]

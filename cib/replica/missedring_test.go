@@ -108,7 +108,7 @@ func TestReplicaThatMissedMajorityDoesNotClaimToBeCurrent(t *testing.T) {
 
 // When a node boots, the ring's sequence number jumps, as if a ring had been missed. In later rings,
 // that old jump must not make the replica treat its own document as outdated.
-func TestReplicaStaysCurrentBesideVoterThatBootedEarlier(t *testing.T) {
+func TestOldRingNumberJumpDoesNotOutdateReplica(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	w.crash(w.nodes[1])

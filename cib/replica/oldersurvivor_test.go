@@ -36,7 +36,7 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 // The node with the older release accepts writes without quorum, which gives its document the higher
 // version. The upgraded node acknowledges a write with quorum, so its document must still win the
 // merge.
-func TestUpgradedNodeWithQuorateWritesWinsMergeAgainstOlderRelease(t *testing.T) {
+func TestQuorateWriteWinsMergeAgainstOlderRelease(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
 	w.drain()
@@ -53,7 +53,7 @@ func TestUpgradedNodeWithQuorateWritesWinsMergeAgainstOlderRelease(t *testing.T)
 
 // The upgraded node has quorum, but it has missed writes and has made none of its own. Having quorum
 // must not be enough for its document to win the merge.
-func TestUpgradedNodeThatMissedWritesLosesMergeAgainstOlderRelease(t *testing.T) {
+func TestOutdatedNodeLosesMergeAgainstOlderRelease(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.crash(outdated)
 	w.drain()
@@ -87,8 +87,9 @@ func TestFirstWriteAfterOlderReleaseLeavesSurvivesMerge(t *testing.T) {
 }
 
 // One node is off while the other is downgraded, acknowledges a write with the device's vote, and is upgraded again.
-// The outdated node starts first and gets the vote, but accepts no writes.
-func TestWriteDuringDowngradeSurvivesOutdatedNodeWithQuorum(t *testing.T) {
+// The outdated node starts first and gets the vote, but accepts no writes. The write must survive the return of an
+// outdated node that has quorum.
+func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)
 	w.upgrade(newer)

@@ -8,7 +8,7 @@ import "testing"
 // Node 1 is paused while the replica of node 2 is down. That replica starts, and nodes 2 and 3
 // acknowledge a write. Node 1 resumes in a ring with node 3, whose replica has died. Node 1 has never
 // seen a ring without quorum, but it has missed a write, so it must not acknowledge new ones.
-func TestNodeThatMissedWritesWhilePausedDoesNotAcknowledgeNewOnes(t *testing.T) {
+func TestOutdatedNodeAcknowledgesNoWriteAfterPause(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	paused, second, third := w.nodes[0], w.nodes[1], w.nodes[2]

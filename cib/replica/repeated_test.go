@@ -12,7 +12,7 @@ import (
 // Node 1 briefly loses its quorum lease while the other nodes keep their term. It makes a change during
 // that time, and a client repeats the request once quorum is back. After a power failure, node 3 starts
 // first without the change and accepts writes without quorum. The change must survive the merge.
-func TestWriteRepeatedAfterLapseOfQuorumIsKept(t *testing.T) {
+func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)
@@ -83,7 +83,7 @@ func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
 // While a ticket revocation is waiting for slow disks, the ticket manager sends it again with a new
 // expiry time. The second request must wait for the disks too. Until the revocation is stored, a power
 // loss could bring the grant back.
-func TestRepeatedRevocationWithOtherAttributesWaitsForDisks(t *testing.T) {
+func TestRepeatedTicketRevocationWaitsForDisks(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	first := w.nodes[0]

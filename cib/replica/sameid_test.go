@@ -38,7 +38,7 @@ func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 
 // An older release overwrites the first attribute. While it is in the group, all replicas must do the
 // same, or their documents would differ.
-func TestDefaultIDIsReusedWhileOlderReleaseIsInGroup(t *testing.T) {
+func TestDefaultIDIsReusedInMixedReleaseCluster(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	n := w.nodes[0]

@@ -16,7 +16,7 @@ import (
 // Node 3 is cut off with a status section that has attributes of node 1. Node 1 reboots and gets new ones.
 // The partitions merge while the other cibd processes restart, so the outdated section is chosen. If it
 // kept the earlier boot's ID, the DC would erase the current attributes, and stop or demote resources.
-func TestOutdatedStatusSectionDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
+func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	for _, tc := range []struct{ newSection, late bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)

@@ -63,7 +63,7 @@ func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 // request, which now changes nothing, and the node acknowledges it. Meanwhile the other nodes have
 // begun a later term as a majority, but have written nothing. The acknowledged change must survive the
 // merge.
-func TestWriteRepeatedWithQuorumButNoMajoritySurvivesMerge(t *testing.T) {
+func TestWriteAcknowledgedWithoutMajoritySurvivesMerge(t *testing.T) {
 	write := cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="again" class="lsb" type="x"/>`)}
 	retry := write
 	retry.ID = "request"

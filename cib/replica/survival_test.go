@@ -79,7 +79,7 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 
 // A replica joins and leaves during one synchronization, so two successive groups get the same tag. A
 // late echo from the first group must not count as an acknowledgement of a write in the second.
-func TestReplicaIgnoresConfirmationFromEarlierGroup(t *testing.T) {
+func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node

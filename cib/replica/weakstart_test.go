@@ -37,7 +37,7 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 // Both nodes are needed for quorum. The disk of node 2 fails, so some acknowledged writes are only on
 // the disk of node 1. Both nodes reboot, and the replica of node 2 starts first. It receives a write
 // that changes nothing and is not acknowledged. That write must not make its document win the merge.
-func TestWritesStoredOnOneDiskSurviveFailedWriteAtPeerStartup(t *testing.T) {
+func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 2, nil)
 		w.quiet = true
@@ -97,7 +97,7 @@ func TestRepeatedWriteSurvivesFailedWriteAtPeerStartup(t *testing.T) {
 
 // Node 1's messagingd dies while its cibd keeps running. The other nodes acknowledge a write and
 // reboot. When node 1's replica rejoins, the ring has quorum, but the other replicas do not run yet.
-func TestReplicaThatLostItsGroupWaitsForTheOthers(t *testing.T) {
+func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n := w.nodes[0]
