@@ -18,7 +18,7 @@ import (
 
 // Another client writes between the computation of a patchset and its arrival. The patchset must either be refused or
 // keep that write. A change of the status must not get in its way.
-func TestEndOfTrialKeepsConcurrentWrite(t *testing.T) {
+func TestConfirmAndRollbackKeepConcurrentWrite(t *testing.T) {
 	takeBack := func(root *etree.Element) (*etree.Element, error) {
 		diff, _, err := trial.TakeBack(root)
 		return diff, err
