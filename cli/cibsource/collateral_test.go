@@ -88,7 +88,7 @@ func TestDeletionSparesElementThatWasChangedMeanwhile(t *testing.T) {
 }
 
 // The commands that end a trial start over if another client changes the configuration first.
-func TestEndOfTrialIsRepeatedAfterConcurrentWrite(t *testing.T) {
+func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	for _, line := range []string{"crm configure confirm", "crm -F configure undo"} {
 		t.Run(line, func(t *testing.T) {
 			store := storeWith(t, "")

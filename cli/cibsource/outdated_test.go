@@ -158,7 +158,7 @@ func TestCommandsTakeEffectEvenIfLocalCIBIsOutdated(t *testing.T) {
 
 // Without --force, crm_ticket must not delete a granted ticket, even if the outdated local copy of the
 // CIB shows the ticket as not granted.
-func TestTicketCleanupKeepsGrantedTicketEvenIfLocalCIBIsOutdated(t *testing.T) {
+func TestTicketCleanupDoesNotTrustOutdatedCIB(t *testing.T) {
 	d := &startingDaemon{
 		Store:    storeWith(t, `<status><tickets><ticket_state id="main" granted="true"/></tickets></status>`),
 		outdated: storeWith(t, `<status><tickets><ticket_state id="main" granted="false"/></tickets></status>`),
