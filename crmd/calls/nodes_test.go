@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestRemovalSucceedsOnlyAfterAllControllersHaveHeardOfIt(t *testing.T) {
+// The removal of a node succeeds only after its message has been delivered to all controllers.
+func TestNodeRemovalWaitsForMessageDelivery(t *testing.T) {
 	for name, tc := range map[string]struct {
 		meanwhile func(*Book)
 		want      error
