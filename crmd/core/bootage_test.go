@@ -12,7 +12,7 @@ import (
 // A node joins while the fence agent is running for its startup fencing. The node is then lost before it has been
 // probed. The agent's success counts as a fencing of that node only if the machine is known to have been up before
 // the agent started.
-func TestStartupFencingCountsOnlyIfTargetBootedBeforeAgentStarted(t *testing.T) {
+func TestStartupFencingDoesNotApplyToLaterBoot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bootAge  time.Duration
 		fencings int

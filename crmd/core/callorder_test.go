@@ -13,7 +13,7 @@ import (
 
 // An executor that has lost its journal counts its calls from 1 again. A result that the controller makes up must not
 // look newer than the operations that follow it.
-func TestMadeUpFailureIsRecoveredAfterTheJournalWasLost(t *testing.T) {
+func TestSyntheticFailureIsRecoveredAfterJournalLoss(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]
 	n.lrm.begin(queue.Saved{LastCall: 100_000}) // The node has been up for a long time.

@@ -37,7 +37,9 @@ func harmlessConfig(level string) string {
 	return strings.Replace(powerAndDiskConfig(level), "fence_sim", harmlessAgent, 1)
 }
 
-func TestFencingLevelCutsNodeOffRegardlessOfDeviceOrder(t *testing.T) {
+// A fencing level with a storage device and a power device marks the node as fenced from storage, whichever device
+// comes first.
+func TestStorageFencingCountsInAnyDeviceOrder(t *testing.T) {
 	for _, level := range []string{"port,fence", "fence,port"} {
 		t.Run(level, func(t *testing.T) {
 			c, n := cutOffNode3(t, harmlessConfig(level))
@@ -46,7 +48,8 @@ func TestFencingLevelCutsNodeOffRegardlessOfDeviceOrder(t *testing.T) {
 	}
 }
 
-func TestNodeStaysCutOffWhenClientPowersItOn(t *testing.T) {
+// A node stays fenced from storage when a client powers it on.
+func TestPowerOnDoesNotEndStorageFencing(t *testing.T) {
 	// The power switch forms the second fencing level. It is the only device that can run "on" for an absent node.
 	config := strings.NewReplacer(
 		"fence_port", "fence_disk",
@@ -78,7 +81,7 @@ func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
 }
 
 // Without provides=unfencing, only an administrator unfences nodes.
-func TestMemberIsNoLongerCutOffAfterClientUnfencesIt(t *testing.T) {
+func TestManualUnfencingEndsStorageFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off"})

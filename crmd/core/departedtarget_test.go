@@ -12,7 +12,7 @@ import (
 
 // The target of a migration shuts down in maintenance mode. Only the history of the source node shows that the
 // resource may run on the target. If that history is lost, the cluster must not conclude that the target is idle.
-func TestDepartedMigrationTargetIsFencedAfterTheStatusSectionIsErased(t *testing.T) {
+func TestDepartedMigrationTargetIsFencedAfterStatusLoss(t *testing.T) {
 	for name, restart := range map[string]bool{"same controllers": false, "restarted controllers": true} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterMidMigration(t, "node2")

@@ -8,7 +8,9 @@ import (
 	"time"
 )
 
-func TestNodeThatLeftWithActiveResourcesIsFencedAfterMaintenance(t *testing.T) {
+// A node shuts down in maintenance mode and leaves its resources running. It must be fenced when maintenance mode
+// ends, and not before.
+func TestDetachedNodeIsFencedAfterMaintenance(t *testing.T) {
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", "true")

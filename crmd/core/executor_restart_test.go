@@ -31,7 +31,9 @@ func slowR0(action string) string {
 	return strings.Replace(preferNode(fencedConfig(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
-func TestNoFencingAfterControllerRestartAndRefreshDuringStart(t *testing.T) {
+// While a slow start is running, the node's controller restarts and the resource is then refreshed. The node must not
+// be fenced.
+func TestRefreshDuringSlowStartCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
 	c.crashResource("r0")
@@ -42,7 +44,9 @@ func TestNoFencingAfterControllerRestartAndRefreshDuringStart(t *testing.T) {
 	c.runWithoutFencing(9 * time.Minute)
 }
 
-func TestNoFencingWhenControllerAndExecutorCrashDuringStop(t *testing.T) {
+// While a slow stop is running, first the node's controller crashes, and then its executor. The node must not be
+// fenced.
+func TestDaemonCrashesDuringStopCauseNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
 	c.slow["r0 stop"] = 2 * time.Minute
 	c.setAttr("node3", "standby", "on")

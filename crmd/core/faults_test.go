@@ -249,7 +249,7 @@ func TestLostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 	c.waitFor("its stop", time.Second, func() bool { return c.runningOn("r1") == "" })
 }
 
-func TestCutOffNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
+func TestStorageFencedNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
 	c := newCluster(t, 983, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestDelayAndTimeoutFollowTheRulesForTheNodeThatRunsTheDevice(t *testing.T) {
+// Rules that select a fence device's delay and timeout are evaluated for the node that runs the device.
+func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 	for ruleNode, applies := range map[string]bool{"node1": true, "node2": false} {
 		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
 		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)

@@ -14,7 +14,7 @@ import (
 // A fenced node reboots and rejoins before the slow fence agent reports success. The node does not want to be the DC,
 // so its election vote carries no uptime. Even so, the DC must not apply the agent's late result to the node's new
 // boot.
-func TestLateFencingResultIsNotAppliedToNewBootWithUnknownUptime(t *testing.T) {
+func TestLateFencingResultIsIgnoredIfUptimeIsUnknown(t *testing.T) {
 	withControl(t, "the node cannot store the CIB", func(t *testing.T, unfit bool) {
 		c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "<nodes/>", `<nodes><node id="3" uname="node3"/></nodes>`, 1))
 		c.fenceAnswerDelay = 40 * time.Second

@@ -71,7 +71,9 @@ func TestFormerDCDoesNotEraseAttributesOfRebootedNode(t *testing.T) {
 	}
 }
 
-func TestFormerDCDoesNotMarkRebootedNodeAsFencedWhenItIsLostAgain(t *testing.T) {
+// Node3 is fenced while the DC's CIB daemon hangs. It reboots and is lost again. The former DC must not mark node3 as
+// fenced, so r0 must not start elsewhere.
+func TestFormerDCsFencingDoesNotCoverSecondFailure(t *testing.T) {
 	c := fenceNode3WhileTheCIBOfTheDCHangs(t)
 	c.fenceOK = func(string) bool { return false }
 	c.crash(2)

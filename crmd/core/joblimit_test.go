@@ -10,7 +10,7 @@ import (
 
 // Each stop must free the node's only slot for the next stop. If it did not, the transition would end early, and only
 // a new plan could continue the work.
-func TestOneTransitionRunsAllActionsOnANodeWithALimitOfOne(t *testing.T) {
+func TestJobLimitOfOneDoesNotEndTransitionEarly(t *testing.T) {
 	const stops = 4
 	c := newCluster(t, 2, 3, fencedConfig()).withSlowStops(stops, 5*time.Second).bootAndSettle()
 	c.setClusterOption("node-action-limit", "1")

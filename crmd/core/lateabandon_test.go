@@ -13,7 +13,7 @@ import (
 // While a fencing operation waits for an agent's "on" action, another node is briefly isolated. As the DC of its own
 // partition, that node closes the operation as abandoned, and its message is delivered after the merge. The real DC
 // must still recover the target's resources.
-func TestRecoveryContinuesIfAnotherDCAbandonsTheFencingDuringMerge(t *testing.T) {
+func TestRecoveryContinuesIfAnotherDCAbandonsFencing(t *testing.T) {
 	for early := time.Duration(0); early <= 4*time.Millisecond; early += time.Millisecond {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()

@@ -81,7 +81,8 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	}})
 }
 
-func TestOldFencingFromAnotherPartitionDoesNotApplyToConnectedRemoteNode(t *testing.T) {
+// The DC of another partition announces an old fencing result for a remote node that is connected.
+func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
 	c.runFor(time.Minute) // The simulation fails the test if r0 starts while it runs on the remote node.
@@ -90,9 +91,10 @@ func TestOldFencingFromAnotherPartitionDoesNotApplyToConnectedRemoteNode(t *test
 	}
 }
 
-// The result names no boot, so nothing shows that the member has rebooted and been unfenced since the device acted.
-// The ring breaks again before the member has stopped its resources.
-func TestOldFencingFromAnotherPartitionIsNotConfirmedByADeparture(t *testing.T) {
+// An old fencing result for a member arrives from another partition. The result names no boot, so nothing shows that
+// the member has rebooted and been unfenced since the device acted. The ring breaks again before the member has
+// stopped its resources.
+func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, config).bootAndSettle()

@@ -14,7 +14,7 @@ import (
 
 // A DC of an earlier release has unfenced node3, and has left its cut_off attribute set because
 // it does not know that attribute. Later the stacks of two nodes restart in maintenance mode.
-func TestStaleCutOffAttributeResetsNoHealthyNode(t *testing.T) {
+func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()

@@ -47,7 +47,8 @@ func TestLostNodeIsFencedEvenIfItsEntryIsDeleted(t *testing.T) {
 	})
 }
 
-func TestUnfencedNodeStaysRemovedAfterItsRemovalWasRequested(t *testing.T) {
+// A lost node has not been fenced. Once its removal is requested, its entry must stay deleted.
+func TestLostNodeCanBeRemovedWithoutFencing(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.loseNodeWithoutFencing()
 	c.dc().handleEvent(step.RemoveNode{Token: 7777, Node: n.name})

@@ -30,7 +30,7 @@ func onlyR0OnNode3(config string) string {
 	return preferNode(preferNode(config, "node3", "r0"), "node1", "r1", "r2")
 }
 
-func TestNodeWithoutDCLeavesAReleasedServiceRunning(t *testing.T) {
+func TestNodeWithoutDCLeavesNoLongerManagedServiceRunning(t *testing.T) {
 	for name, cause := range map[string]func(c *cluster, n *simNode){
 		"shutdown":       (*cluster).shutDownWithoutDC,
 		"loss of quorum": func(c *cluster, n *simNode) { c.split(map[int]int{n.i: 1}) },
@@ -47,7 +47,7 @@ func TestNodeWithoutDCLeavesAReleasedServiceRunning(t *testing.T) {
 }
 
 // The last node of a cluster that is stopped one node at a time has no quorum.
-func TestReleasedServiceDoesNotKeepTheWatchdogArmed(t *testing.T) {
+func TestNoLongerManagedServiceDoesNotKeepWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()

@@ -20,7 +20,7 @@ func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 }
 
 // The scheduler reads both "invalid parameter" and "not installed" as "stopped". So must the node.
-func TestResourceThatCannotRunOnANodeDoesNotDisturbItsShutdown(t *testing.T) {
+func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
 		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
 		t.Run(name+"/device", func(t *testing.T) { withUnusableR0(t, fencedConfig(), exitCode).stopNodesInTurn() })

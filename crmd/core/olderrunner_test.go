@@ -14,7 +14,7 @@ import (
 
 // Node3 has stopped its stack in maintenance mode, so it neither feeds a watchdog nor watches the SBD disks. The fence
 // device is started on node2, whose release does not read self-fencing records and would report success.
-func TestOlderNodeDoesNotFenceANodeThatNoLongerResetsItself(t *testing.T) {
+func TestOlderReleaseDoesNotFenceDisarmedNode(t *testing.T) {
 	watchdog := fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_watchdog"/>`)
 	for name, config := range map[string]string{
 		"sbd":      strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1),

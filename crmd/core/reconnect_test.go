@@ -67,7 +67,9 @@ func TestGuestSurvivesAnUnrelatedChangeDuringItsLiveMigration(t *testing.T) {
 	}
 }
 
-func TestGuestSurvivesDaemonRestartInMaintenanceAndLaterRefresh(t *testing.T) {
+// In maintenance mode, a guest node's daemon announces its shutdown, and all resources are then refreshed. The healthy
+// guest must not be switched off when maintenance mode ends.
+func TestGuestSurvivesRefreshAfterItsDaemonRestarts(t *testing.T) {
 	withControl(t, "a refresh", func(t *testing.T, refreshes bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

@@ -45,7 +45,8 @@ func TestRunningResourceIsProbedAlthoughProbesAreDisabled(t *testing.T) {
 	}
 }
 
-func TestRefreshFindsResourceOnRemoteNodeDespiteDisabledDiscovery(t *testing.T) {
+// The refresh must find the resource even with resource-discovery=never.
+func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setClusterOption("maintenance-mode", "true")
 	c.modify("constraints", `<rsc_location id="l0" score="-1000" resource-discovery="never"/>`)
@@ -74,7 +75,9 @@ func TestDisablingDiscoveryEndsFailedProbes(t *testing.T) {
 	}
 }
 
-func TestOldInstanceIsStoppedIfItsDefinitionChangedBeforeARefresh(t *testing.T) {
+// A running resource gets a new parameter or agent and is then refreshed. The old instance must still be stopped, with
+// its old definition.
+func TestRefreshDoesNotForgetRedefinedResource(t *testing.T) {
 	state := func(value string) string {
 		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 	}

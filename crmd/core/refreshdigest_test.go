@@ -10,7 +10,7 @@ import (
 
 // The history is erased during a demotion. The demotion's result then fills the history, so the probe that would have
 // recorded the instance's parameters does not run.
-func TestParameterChangeIsAppliedAfterHistoryWasErasedDuringDemotion(t *testing.T) {
+func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	for name, erase := range map[string]func(c *cluster, n *simNode){
 		"refresh": func(c *cluster, _ *simNode) { c.startRefresh(cloned) },
 		"clean restart of the executor": func(_ *cluster, n *simNode) {

@@ -54,7 +54,7 @@ func (c *cluster) modify(section, xml string) {
 	c.runFor(20 * time.Millisecond)
 }
 
-func TestRemoteResourcesKeepRunningWhenTheConnectionIsInterrupted(t *testing.T) {
+func TestRemoteResourcesSurviveConnectionInterruption(t *testing.T) {
 	for name, fault := range map[string]func(c *cluster, far *simNode){
 		"connection moves": func(c *cluster, far *simNode) {
 			was := far.far.holder

@@ -73,8 +73,9 @@ func TestRemoteNodeLosesItsAttributesWhenItReboots(t *testing.T) {
 	}
 }
 
-// The simulation's checker fails this test if r0 starts on a second node.
-func TestResourcesOfUnmanagedRemoteNodeDoNotStartTwiceWhenHolderDies(t *testing.T) {
+// The cluster node that hosts the connection to an unmanaged remote node dies. The simulation's checker fails this
+// test if r0 starts on a second node.
+func TestConnectionHostFailureCausesNoDuplicateStart(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.setMeta("far", "is-managed", "false")
 	c.runFor(5 * time.Second)

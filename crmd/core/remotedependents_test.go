@@ -63,7 +63,8 @@ func withDependentOf(t *testing.T, rsc string) *cluster {
 <rsc_location id="apart" rsc="r2" node="node3" score="1000"/></constraints>`)
 }
 
-func TestDependentKeepsRunningWhileUnmanagedRemoteNodeIsDisconnected(t *testing.T) {
+// A resource depends on a resource on an unmanaged remote node. It must keep running while that node is disconnected.
+func TestDependentSurvivesDisconnectionOfRemoteNode(t *testing.T) {
 	for _, u := range upkeeps {
 		t.Run(u.String(), func(t *testing.T) {
 			c := withDependentOf(t, map[string]string{"far": "r0", "inner": "r1"}[u.node])
@@ -75,7 +76,8 @@ func TestDependentKeepsRunningWhileUnmanagedRemoteNodeIsDisconnected(t *testing.
 	}
 }
 
-func TestDependentStartsOnlyAfterUnmanagedRemoteNodeIsConnected(t *testing.T) {
+// A resource depends on a resource on an unmanaged remote node. It must not start until that node is connected.
+func TestDependentStartWaitsForRemoteConnection(t *testing.T) {
 	c := withDependentOf(t, "r0")
 	upkeep{"far", "maintenance", "daemon stops"}.run(c)
 	c.nodes[2].lrm.end("r2")

@@ -135,7 +135,8 @@ func TestFailedStartOnDisconnectedNodeBlocksItsDependents(t *testing.T) {
 	}
 }
 
-func TestRemoteDaemonMayStopInMaintenanceWhileOperationRuns(t *testing.T) {
+// Maintenance mode begins while an operation is running on a remote or guest node. That node's daemon then restarts.
+func TestRemoteDaemonRestartInMaintenanceFailsNothing(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },
 		"demote":  func(c *cluster, _ string) { c.movePromotedRoleAway() },
@@ -179,8 +180,9 @@ func TestRemoteNodeSurvivesOutageDuringProbeInMaintenance(t *testing.T) {
 	}
 }
 
-// The simulation's checker fails this test if r0 starts elsewhere while it is active on the remote node.
-func TestRemoteNodeIsReconnectedIfResultWasLostDuringMaintenance(t *testing.T) {
+// The result of an operation on a remote node is lost during maintenance. The simulation's checker fails this test if
+// r0 starts elsewhere while it is active on the remote node.
+func TestRemoteNodeIsReconnectedAfterLostResult(t *testing.T) {
 	for action, roles := range map[string][2]string{"start": {"Stopped", "Started"}, "stop": {"Started", "Stopped"}} {
 		t.Run(action, func(t *testing.T) {
 			withControl(t, "the outage ends", func(t *testing.T, ends bool) {

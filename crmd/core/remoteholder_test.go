@@ -42,7 +42,8 @@ func TestRemoteNodeSurvivesNodeLossWhileItsConnectionMoves(t *testing.T) {
 	}
 }
 
-func TestRemoteDaemonMayStopWhileItsHolderIsInMaintenance(t *testing.T) {
+// The remote daemon stops cleanly while the cluster node that hosts its connection is in maintenance.
+func TestOrderlyRemoteDaemonStopCausesNoFencing(t *testing.T) {
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
 		far := c.remote("far")
@@ -93,7 +94,7 @@ func (c *cluster) replaceRemote() {
 }
 
 // The simulation's checker fails this test if r0 starts while it still runs on the former machine.
-func TestResourcesStopBeforeTheConnectionLeadsToAnotherMachine(t *testing.T) {
+func TestResourcesStopBeforeRemoteAddressChanges(t *testing.T) {
 	for _, name := range []string{"same machine", "another machine", "another machine and holder"} {
 		t.Run(name, func(t *testing.T) {
 			c := withAddressedRemote(t)
@@ -116,7 +117,8 @@ func TestResourcesStopBeforeTheConnectionLeadsToAnotherMachine(t *testing.T) {
 	}
 }
 
-func TestResourcesKeepRunningWhenTheConnectionRestartsWithTheSameAddress(t *testing.T) {
+// The remote connection restarts, but its address stays the same. The resources on the remote node must keep running.
+func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 	c := withAddressedRemote(t)
 	c.changeAddress("192.0.2.1")
 	c.runFor(time.Minute)
@@ -125,9 +127,10 @@ func TestResourcesKeepRunningWhenTheConnectionRestartsWithTheSameAddress(t *test
 	}
 }
 
-// The node that holds the connection dies before it can move the resources off the remote node. The next holder
-// therefore connects to the new address at once.
-func TestAnotherMachineIsRefusedWhileTheFormerOneRunsResources(t *testing.T) {
+// A connection must refuse another machine while the former machine still runs resources. The node that holds the
+// connection dies before it can move the resources off the remote node. The next holder therefore connects to the new
+// address at once.
+func TestNewRemoteMachineIsRefusedWhileOldOneIsActive(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)
 		former := c.remote("far")
@@ -148,7 +151,7 @@ func TestAnotherMachineIsRefusedWhileTheFormerOneRunsResources(t *testing.T) {
 	})
 }
 
-func TestUnmanagedRemoteNodeSurvivesTheLossOfItsHolder(t *testing.T) {
+func TestUnmanagedRemoteNodeSurvivesLossOfConnectionHost(t *testing.T) {
 	withControl(t, "the connection is unmanaged", func(t *testing.T, unmanaged bool) {
 		c := withEditedRemotes(t)
 		if unmanaged {
@@ -163,7 +166,9 @@ func TestUnmanagedRemoteNodeSurvivesTheLossOfItsHolder(t *testing.T) {
 	})
 }
 
-func TestConnectionIsRecoveredAfterItsHolderInMaintenanceIsFenced(t *testing.T) {
+// The cluster node that hosts a remote connection crashes while it is in maintenance. Once that node is fenced, the
+// connection must start elsewhere without disturbing the remote node.
+func TestRemoteConnectionMovesOffFencedNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	holder := c.nodes[c.holderOf(far)]
@@ -177,7 +182,9 @@ func TestConnectionIsRecoveredAfterItsHolderInMaintenanceIsFenced(t *testing.T) 
 	c.checkRemoteWasLeftAlone()
 }
 
-func TestResourceMovesAfterRemoteConnectionLosesItsMigrationTarget(t *testing.T) {
+// A remote connection is migrating when the target node crashes. A resource must still be able to move off the remote
+// node, which must not be fenced.
+func TestRemoteNodeSurvivesFailedConnectionMigration(t *testing.T) {
 	for _, action := range []string{"migrate_to", "migrate_from"} {
 		t.Run(action, func(t *testing.T) {
 			c := withEditedRemotes(t)

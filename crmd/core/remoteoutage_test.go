@@ -50,7 +50,7 @@ func TestRemoteNodeSurvivesNetworkOutageDuringMaintenance(t *testing.T) {
 }
 
 // The simulation's checker fails this test if a resource starts elsewhere before the node is down.
-func TestRemoteNodeIsFencedIfItIsStillUnreachableAfterMaintenance(t *testing.T) {
+func TestUnreachableRemoteNodeIsFencedAfterMaintenance(t *testing.T) {
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		set(true)
 		c.cutRemote(r, time.Hour)
@@ -60,8 +60,9 @@ func TestRemoteNodeIsFencedIfItIsStillUnreachableAfterMaintenance(t *testing.T) 
 	})
 }
 
-// The outage falls between two monitors of the connection, so the executor never reports a change.
-func TestRemoteResourcesAreMonitoredAfterIgnoredConnectionFailure(t *testing.T) {
+// The resources on a remote node must still be monitored after a connection failure that is ignored. The outage falls
+// between two monitors of the connection, so the executor never reports a change.
+func TestRemoteMonitorsResumeAfterIgnoredOutage(t *testing.T) {
 	c := withEditedRemotes(t, `interval="20s" timeout="10s"`, `interval="60s" timeout="10s" on-fail="ignore"`)
 	far := c.remote("far")
 	c.cutRemote(far, 20*time.Second)
@@ -70,8 +71,9 @@ func TestRemoteResourcesAreMonitoredAfterIgnoredConnectionFailure(t *testing.T) 
 	c.waitFor("recovery of r0", time.Minute, c.allRunning)
 }
 
-// The simulation's checker fails this test if a resource starts elsewhere during the outage.
-func TestOutageDuringMaintenanceCausesNoDuplicateStartWithoutFencing(t *testing.T) {
+// Fencing is disabled, and the outage happens during maintenance. The simulation's checker fails this test if a
+// resource starts elsewhere during the outage.
+func TestRemoteOutageCausesNoDuplicateStart(t *testing.T) {
 	forEachConnectionMaintenance(t, func(c *cluster, r *simNode, set func(bool)) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" value="false"/></cluster_property_set>`)
 		set(true)

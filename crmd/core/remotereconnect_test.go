@@ -23,7 +23,9 @@ func (c *cluster) loseRemoteUntilFenced() (far *simNode, holder int) {
 	return far, holder
 }
 
-func TestOldFailureCausesNoFencingWhenReconnectIntervalIsAdded(t *testing.T) {
+// A remote node has failed, been fenced and reconnected. Adding reconnect_interval must not fence it again for that
+// old failure.
+func TestAddingReconnectIntervalCausesNoFencing(t *testing.T) {
 	moveAway := func(c *cluster, holder int) {
 		c.modify("constraints", `<rsc_location id="ban" rsc="far" node="`+c.nodes[holder].name+`" score="-INFINITY"/>`)
 	}
@@ -51,7 +53,9 @@ func TestOldFailureCausesNoFencingWhenReconnectIntervalIsAdded(t *testing.T) {
 	}
 }
 
-func TestRemoteNodeIsReconnectedIfClusterChangesDuringReconnectInterval(t *testing.T) {
+// During a remote node's reconnect_interval, the former connection host shuts down or the status section is lost. The
+// remote node must still be reconnected.
+func TestClusterChangeDoesNotPreventReconnection(t *testing.T) {
 	for name, change := range map[string]func(c *cluster, holder int){
 		"the former holder shuts down": (*cluster).requestShutdown,
 		"the status section is lost":   func(c *cluster, _ int) { c.loseStatusSection() },

@@ -18,7 +18,7 @@ func (c *cluster) deleteAndSettle(xpath string) {
 }
 
 // The simulation's checker fails this test if r1 starts elsewhere while it still runs in the guest.
-func TestGuestIsNotForgottenWhenItIsRemovedRightAfterARefresh(t *testing.T) {
+func TestGuestRemovedAfterRefreshIsNotForgotten(t *testing.T) {
 	withControl(t, "the removal precedes the probes", func(t *testing.T, early bool) {
 		c := withEditedRemotes(t)
 		inner := c.remote("inner")

@@ -28,7 +28,8 @@ func TestRemoteNodeIsNotAssumedIdleIfItLeavesAfterRefresh(t *testing.T) {
 	})
 }
 
-func TestRemoteNodeThatLeftAfterARefreshIsFencedIfItStaysAway(t *testing.T) {
+// A remote node leaves after a refresh. It must be fenced if it does not return.
+func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 	c := withEditedRemotes(t)
 	far := c.remote("far")
 	c.setClusterOption("maintenance-mode", "true")

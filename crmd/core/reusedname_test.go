@@ -9,7 +9,7 @@ import (
 )
 
 // An administrator renames a resource or takes it out of the cluster, and later gives its name to another service.
-func TestReleasedServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
+func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		n := c.nodes[0]
@@ -39,8 +39,9 @@ func TestReleasedServiceKeepsRunningWhenItsNameIsReused(t *testing.T) {
 	})
 }
 
-// A restart of the stacks loses the history, just as a refresh does. Only the refresh releases the service.
-func TestResourceDeletedInMaintenanceIsStoppedUnlessItWasRefreshed(t *testing.T) {
+// A resource is deleted in maintenance mode. A restart of the stacks loses the history, just as a refresh does. Only
+// the refresh releases the service.
+func TestDeletedResourceIsStoppedUnlessRefreshed(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
 		c.setClusterOption("maintenance-mode", "true")

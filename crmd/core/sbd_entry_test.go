@@ -38,9 +38,10 @@ func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	}
 }
 
-// Node3 goes from the ring of all nodes straight to a ring with node2. Node2 has no controller, so nothing reveals
-// whether it has formed a quorum with node1 in between.
-func TestSBDDisksAreRequiredIfQuorumDependsOnAnOldMemberWithoutController(t *testing.T) {
+// Quorum depends on a member of the previous ring that has no controller. Node3 goes from the ring of all nodes
+// straight to a ring with node2. Node2 has no controller, so nothing reveals whether it has formed a quorum with node1
+// in between.
+func TestSBDDisksAreRequiredIfPeerHasNoController(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)
 	c.runFor(3 * time.Minute)

@@ -11,7 +11,7 @@ import (
 
 // The group reports the new ring before the quorum view does. Echoes in that ring do not prove that the peer hears this
 // node, and with two_node the peer may be sending it a poison pill.
-func TestSBDDisksAreRequiredWhileTheQuorumViewLagsBehindTheRing(t *testing.T) {
+func TestSBDDisksAreRequiredWhileQuorumViewLags(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"
 	for i, n := range c.nodes {

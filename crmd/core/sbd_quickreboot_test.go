@@ -13,7 +13,7 @@ import (
 // The target reboots in less than msgwait, and enters the ring without a controller. In these clusters, that change of
 // the ring looks like a missed quorum. The result must still count, because a second pill would keep the target's
 // controller from starting, and would fail because the target does not leave the ring.
-func TestPoisonPillCountsIfTheOnlyPeerRebootsBeforeMsgWaitEnds(t *testing.T) {
+func TestPoisonPillCountsIfOnlyPeerRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))

@@ -43,7 +43,8 @@ func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	}
 }
 
-func TestTwoNodesStopInMaintenanceModeAndReleaseTheirSBDWatchers(t *testing.T) {
+// Both nodes stop in maintenance mode, together or in turn.
+func TestTwoNodeShutdownReleasesSBDWatchers(t *testing.T) {
 	for name, pause := range map[string]time.Duration{"together": 0, "in turn": 20 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))

@@ -120,7 +120,8 @@ func TestColdStartRecoversFromADeadNodeOfTheSecondRelease(t *testing.T) {
 	}
 }
 
-func TestColdStartRecoversWithoutANodeThatStoppedBeforeWatchdogsWereEnabled(t *testing.T) {
+// Node3 shuts down before watchdog fencing is enabled. The other nodes must recover from a cold start without it.
+func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
 	c := formedCluster(t, 44, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.requestShutdown(2)
@@ -132,7 +133,9 @@ func TestColdStartRecoversWithoutANodeThatStoppedBeforeWatchdogsWereEnabled(t *t
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-func TestNodeStoppedInMaintenanceModeIsNotFencedAfterAColdStart(t *testing.T) {
+// Node3 stops its stack in maintenance mode, so it no longer resets itself. After a cold start, the other nodes must
+// not consider it fenced.
+func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
 		c.nodes[0].changeOption("maintenance-mode", "true")
@@ -198,7 +201,9 @@ func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-func TestNodeStartsNothingWhileOthersRelyOnItsMissingWatchdog(t *testing.T) {
+// Node3 boots without a watchdog, but its self-fencing record still claims one. It must start nothing until it has
+// corrected that record.
+func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)

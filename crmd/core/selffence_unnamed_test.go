@@ -31,7 +31,9 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 	v.Nodes = slices.DeleteFunc(v.Nodes, func(n messaging.Node) bool { return !n.Member })
 }
 
-func TestUnnamedNodeGetsNoPoisonPillAfterItRetractedItsRecord(t *testing.T) {
+// Node3 stops its stack in maintenance mode and retracts its self-fencing record. After a cold start, the quorum view
+// does not name node3. A poison pill must still not count as fencing it.
+func TestPoisonPillDoesNotFenceUnnamedDetachedNode(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
 			c := withSBD(t, fencedConfig(), "lrmd")
@@ -84,7 +86,7 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 }
 
 // The restarted controller has never seen the other nodes, but they are waiting for its watchdog to reset its node.
-func TestPossibleMigrationTargetIsResetAfterRestartWithoutNodelist(t *testing.T) {
+func TestPossibleMigrationTargetIsResetWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes
 	c.split(map[int]int{2: 1})

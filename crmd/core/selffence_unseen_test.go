@@ -11,7 +11,7 @@ import (
 
 // The CIB daemon hangs on the node that runs the fence device, so that node misses that fencing gets enabled. Node3
 // does not watch the SBD disks, so a poison pill must not count as fencing it.
-func TestSenderWithOutdatedCIBChecksThatTargetWatchesSBDDisks(t *testing.T) {
+func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
 	c.runFor(5 * time.Second)
@@ -54,7 +54,7 @@ func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 // Node3 is cut off just as it stops its stack in maintenance mode, so it retracts its self-fencing record only in its
 // own CIB. Its stack is started and stopped again before the watchdog fires. The simulation fails the test if r0 runs
 // on two nodes.
-func TestNextControllerDoesNotTrustUnconfirmedRetraction(t *testing.T) {
+func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
 	c.pinToNode3()
@@ -95,9 +95,9 @@ func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its self-fencing record there,
-// so the other nodes would consider it fenced by a poison pill.
-func TestNodeThatIgnoresQuorumStartsNothingWithoutItsSBDWatcher(t *testing.T) {
+// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its self-fencing record there, so
+// the other nodes would consider it fenced by a poison pill. The cluster ignores the loss of quorum.
+func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 	n := c.nodes[2]
 	stored := n.root

@@ -75,7 +75,7 @@ func TestResourcesDoNotStopForANodeThatCannotBeUnfenced(t *testing.T) {
 }
 
 // The node returns before the DC's record of its fencing has reached the CIB.
-func TestLateErasureDoesNotHideARunningService(t *testing.T) {
+func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()
 	n := c.nodes[(d.i+1)%3]
@@ -97,7 +97,9 @@ func TestLateErasureDoesNotHideARunningService(t *testing.T) {
 	c.awaitRecovery(time.Minute)
 }
 
-func TestCutOffEndsWhenStorageFencingIsRemoved(t *testing.T) {
+// A node is fenced from storage, and the storage fence device is then replaced by a power device. The node must run
+// resources again, and must not reset itself later.
+func TestRemovingStorageFenceDeviceReadmitsNode(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	n := c.nodes[(c.dc().i+1)%3]
 	c.prefer(n)

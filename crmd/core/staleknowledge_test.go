@@ -123,7 +123,7 @@ func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 // A controller hangs while another node is fenced and reboots. The controller then reads all its queued messages at
 // once, and becomes the DC before the slow fence device answers. It must not apply that answer to the node's new
 // boot.
-func TestDCWithMessageBacklogDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
+func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 	for name, hangs := range map[string]time.Duration{"control": 0, "next DC hangs": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 1, 5, fencedConfig())
@@ -162,7 +162,7 @@ func TestDCWithMessageBacklogDoesNotApplyOldFencingToRebootedNode(t *testing.T) 
 
 // The DC is isolated while it waits for a slow fence device. Meanwhile the fenced node returns, takes over r0 and is
 // lost again. The device's answer to the first fencing arrives after the DC has regained quorum.
-func TestDCThatMissedQuorumDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
+func TestDCIgnoresOldFencingAfterRegainingQuorum(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
 	c.runFor(5 * time.Second)

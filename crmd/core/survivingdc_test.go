@@ -28,7 +28,7 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 
 // An idle node keeps feeding its watchdog, so an idle DC survives its watchdog fencing. While it is isolated and waits
 // for a slow power switch, the target reboots, takes over r0 and is lost again. The DC then regains quorum.
-func TestDCThatSurvivedWatchdogFencingDoesNotApplyOldFencing(t *testing.T) {
+func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
 	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
 	c.nodes[2].noWatchdog = true

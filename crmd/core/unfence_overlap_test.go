@@ -28,7 +28,7 @@ func diskClusterWithoutNode3(t *testing.T) (*cluster, *simNode) {
 
 // The configuration changes while a node is being unfenced, and then the DC changes. The running agent does not know
 // of the new disk, so the new DC must not record the node as unfenced for it.
-func TestUnfencingByFormerDCDoesNotCountAfterConfigurationChange(t *testing.T) {
+func TestOutdatedUnfencingByFormerDCDoesNotCount(t *testing.T) {
 	for name, change := range map[string]string{
 		"parameter": deviceParameter("devices", "/dev/new"),
 		"device": `<resources><primitive id="port" class="stonith" type="fence_disk">

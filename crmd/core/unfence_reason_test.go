@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestReasonForPostponedUnfencingReturnsAfterHistoryIsCleared(t *testing.T) {
+// The reason for postponing an unfencing must reappear after the fencing history is cleared.
+func TestPostponedUnfencingIsReportedAfterHistoryCleanup(t *testing.T) {
 	c := diskCluster(t, 2, "ignore")
 	n := c.nodes[0]
 	c.crash(1)

@@ -40,7 +40,7 @@ func (c *cluster) runWatchingDisks(d time.Duration) {
 }
 
 // A node that was cut off from its disks becomes the DC of its own partition. It must not undo its fencing.
-func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
+func TestNodeWithoutQuorumDoesNotUndoItsStorageFencing(t *testing.T) {
 	cut := func(c *cluster) { c.split(map[int]int{2: 1}) }
 	for _, tc := range []struct {
 		name, policy string

@@ -49,7 +49,8 @@ func TestIdleNodeReleasesSBDWatcherIfAbsentPeerNeverJoined(t *testing.T) {
 	}
 }
 
-func TestLeftoverNodeDoesNotResetTheLastNodeOfStoppedCluster(t *testing.T) {
+// The nodes stop one at a time. A leftover entry of a node that never joined must not cause the last node to be reset.
+func TestStaleNodeEntryCausesNoResetAtClusterShutdown(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.addLeftoverNode()
 	for _, n := range c.nodes[:2] {

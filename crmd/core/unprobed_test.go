@@ -12,7 +12,7 @@ import (
 
 // The executor restarts while the controller is submitting a recurring monitor, so the new executor
 // receives the monitor.
-func TestMonitorSubmittedDuringAnExecutorRestartDoesNotReplaceTheProbe(t *testing.T) {
+func TestRecurringMonitorDoesNotReplaceProbe(t *testing.T) {
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()

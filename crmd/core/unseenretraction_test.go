@@ -26,7 +26,7 @@ func (n *simNode) storedCIB() *etree.Element {
 }
 
 // Node2 never leaves the ring, so wait_for_all does not keep it from having quorum alone.
-func TestPeerThatStayedInTheRingCannotFenceADetachedNodeByPoisonPill(t *testing.T) {
+func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
 	for i, n := range c.nodes {
@@ -52,7 +52,7 @@ func TestPeerThatStayedInTheRingCannotFenceADetachedNodeByPoisonPill(t *testing.
 }
 
 // Node2 is fenced, and enters the ring for a moment while it boots. It has not left cleanly, and has not seen the CIB.
-func TestFencedNodeStaysADeviceRivalAfterVisitingTheRing(t *testing.T) {
+func TestBrieflyReturnedNodeMayWinQuorumDeviceVote(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()
@@ -72,7 +72,9 @@ func TestFencedNodeStaysADeviceRivalAfterVisitingTheRing(t *testing.T) {
 	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
 }
 
-func TestFencedNodeIsNoDeviceRivalAfterRejoiningAndShuttingDown(t *testing.T) {
+// Node2 is fenced, rejoins and shuts down cleanly. It no longer competes for the quorum device's vote, so node1 can
+// stop in maintenance mode without a reset.
+func TestCleanlyStoppedNodeCannotWinQuorumDeviceVote(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
 	c.runFor(time.Minute)
@@ -87,7 +89,7 @@ func TestFencedNodeIsNoDeviceRivalAfterRejoiningAndShuttingDown(t *testing.T) {
 
 // Node2's controller stays in the cluster without its CIB daemon, because all of its resources are unmanaged.
 // It never loses quorum, so wait_for_all makes no difference.
-func TestMemberWithoutCIBDaemonIsADeviceRival(t *testing.T) {
+func TestMemberWithoutCIBMayWinQuorumDeviceVote(t *testing.T) {
 	for _, flag := range []string{"Quorate", "WaitForAll"} {
 		t.Run("flag "+flag, func(t *testing.T) { detachDuringCIBOutageOfPeer(newDevicePair(t, watchdogConfig(), flag)) })
 	}
@@ -119,7 +121,7 @@ func detachDuringCIBOutageOfPeer(c *devicePair) {
 }
 
 // Node2 was fenced, and has started only its messaging daemon since. That satisfies wait_for_all.
-func TestMemberWithoutControllerIsADeviceRivalDespiteWaitForAll(t *testing.T) {
+func TestMemberWithoutControllerMayWinQuorumDeviceVote(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()

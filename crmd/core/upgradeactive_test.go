@@ -23,8 +23,9 @@ func (c *cluster) upgradeStack(n *simNode) {
 	c.runFor(10 * time.Second)
 }
 
-// The simulation's checker fails this test if r0 is started on a second node.
-func TestServiceIsFoundAfterAnUpgradeAlthoughProbesAreDisabled(t *testing.T) {
+// The running service must be found although probes are disabled. The simulation's checker fails this test if r0 is
+// started on a second node.
+func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
 	for setting, disable := range map[string]func(c *cluster){
 		"resource-discovery": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="prefer-r0" resource-discovery="never"/>`)

@@ -13,7 +13,7 @@ import (
 )
 
 // A lost node is known to have no watchdog. Then the status section is replaced.
-func TestMissingWatchdogIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
+func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2

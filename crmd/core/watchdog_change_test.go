@@ -29,7 +29,8 @@ func changeTimeoutWithoutNode3(t *testing.T) *cluster {
 	return c
 }
 
-func TestWatchdogFencesWhileATimeoutChangeWaitsForAnAbsentNode(t *testing.T) {
+// Watchdog fencing must keep working while a change of its timeout waits for an absent node.
+func TestWatchdogFencesDuringPendingTimeoutChange(t *testing.T) {
 	c := changeTimeoutWithoutNode3(t)
 	c.prefer(c.nodes[1])
 	c.crash(1)

@@ -15,7 +15,7 @@ import (
 // A controller of the second release feeds the watchdog as soon as it has read the CIB, without needing a lease.
 // Suppose that such a controller keeps dying before it joins the group. Its node then seems to have no controller,
 // but the watchdog never resets the node.
-func TestWatchdogDoesNotFenceAnOlderNodeWhoseControllerNeverJoins(t *testing.T) {
+func TestWatchdogDoesNotFenceUnjoinedOlderNode(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]
 	c.imitateSecondRelease(old)

@@ -13,7 +13,7 @@ import (
 
 // A client asks to fence a node that has booted but has not armed its watchdog yet. Nothing resets the node, so it must
 // return to service once the fencing has failed.
-func TestUnarmedNodeReturnsToServiceAfterAFailedWatchdogFencing(t *testing.T) {
+func TestNodeIsUsableAfterFailedWatchdogFencing(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.crash(2)
@@ -35,7 +35,9 @@ func TestUnarmedNodeReturnsToServiceAfterAFailedWatchdogFencing(t *testing.T) {
 	c.waitFor("recovery", time.Minute, c.allRunning)
 }
 
-func TestClientIsToldThatTheTargetOfAWatchdogFencingHasReturned(t *testing.T) {
+// The target reboots and returns before its watchdog fencing has ended. If the client gets an error, the error must
+// say that the node may have been reset.
+func TestWatchdogFencingReportsPossibleReset(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	d := c.dc()
 	target := (d.i + 1) % 3
@@ -52,7 +54,7 @@ func TestClientIsToldThatTheTargetOfAWatchdogFencingHasReturned(t *testing.T) {
 }
 
 // Opening a watchdog device arms it, and some drivers cannot be disarmed again.
-func TestNodeThatNeverArmedItsWatchdogDoesNotTouchItAtShutdown(t *testing.T) {
+func TestShutdownDoesNotOpenUnarmedWatchdog(t *testing.T) {
 	c := formedCluster(t, 52, withOption(watchdogConfig(), "no-quorum-policy", "ignore"))
 	c.runFor(5 * time.Second)
 	c.requestShutdown(2)

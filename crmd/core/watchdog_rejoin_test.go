@@ -12,7 +12,7 @@ import (
 
 // The ring pauses after a restarted controller has learned which node is the DC, but before the DC's join offer
 // arrives. The controller must keep feeding the watchdog, because the previous controller's lease is still valid.
-func TestWatchdogIsFedIfRingPausesWhileRestartedControllerJoins(t *testing.T) {
+func TestWatchdogIsFedIfRingPausesDuringJoin(t *testing.T) {
 	const token = 10 * time.Second
 	for name, pausesAt := range map[string]func(*wire.Message) bool{
 		"before the votes": func(m *wire.Message) bool { return m.Vote != nil },

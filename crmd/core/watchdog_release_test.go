@@ -67,7 +67,7 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 
 // Node1 is partitioned while node3 shuts down in maintenance mode and retracts its self-fencing
 // record. Node1 therefore still believes that node3's watchdog is armed.
-func TestRetractedRecordOverridesAnOlderNodeState(t *testing.T) {
+func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")
@@ -100,7 +100,7 @@ func TestRetractedRecordOverridesAnOlderNodeState(t *testing.T) {
 
 // Node3 has recorded that it does not watch the SBD disks. The status section is then lost while
 // node3 is partitioned.
-func TestMissingSBDIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
+func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()

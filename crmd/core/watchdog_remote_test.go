@@ -64,8 +64,9 @@ func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 	}
 }
 
-// A remote node that was down may have been used meanwhile, so it is fenced again. Recovery must continue after that.
-func TestLongLossOfTheDeviceVoteRecoversWithoutARemoteNodeThatIsDown(t *testing.T) {
+// The cluster loses the quorum device's vote for a long time. A remote node that was down may have been used
+// meanwhile, so it is fenced again. Recovery must continue after that.
+func TestDownRemoteNodeDoesNotBlockRecovery(t *testing.T) {
 	c := pairWithRemote(t, false)
 	c.crashRemote(c.remote("far"))
 	c.runFor(5 * time.Minute)

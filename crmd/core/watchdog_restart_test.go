@@ -13,7 +13,7 @@ import (
 // The ring delivers no messages until it has noticed the loss of a node. A controller that restarts during that pause
 // cannot renew its lease, because its own messages do not come back. It must feed the watchdog anyway while the
 // previous controller's lease is valid.
-func TestWatchdogIsFedAfterAControllerRestartWhileTheRingReforms(t *testing.T) {
+func TestNewControllerFeedsWatchdogWhileRingReforms(t *testing.T) {
 	const token = 10 * time.Second
 	for name, restart := range map[string]bool{"same controller": false, "restarted controller": true} {
 		t.Run(name, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 // A controller restarts just as the ring pauses, so no join offer can arrive. It must feed the watchdog in time,
 // however short the timeout is.
-func TestRestartedControllerFeedsWatchdogInTimeWhileRingIsPaused(t *testing.T) {
+func TestNewControllerFeedsShortWatchdogInTime(t *testing.T) {
 	const token = 10 * time.Second
 	for _, wait := range []string{"4s", "6s", "8s"} {
 		t.Run(wait, func(t *testing.T) {

@@ -94,7 +94,7 @@ func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 
 // Several CIB writes delete the transient attributes of a rebooted node. Each run of this
 // test makes one of those writes fail.
-func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
+func TestAttributesAreDeletedDespiteRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
 			c := formedCluster(t, 1290+uint64(nth), unfencedConfig())
