@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-func TestPartitionRetriesFencingOnlyIfItHasQuorumOrTheRequester(t *testing.T) {
+// A partition retries an interrupted fencing only if it has quorum or contains the node that requested the fencing.
+func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
 	for _, tc := range []struct {
 		name, origin string
 		standing     Standing

@@ -93,7 +93,9 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 	}
 }
 
-func TestReportedDeviceRunIsRetriedOnlyIfFencingIsStillRequested(t *testing.T) {
+// Another node reports that it is running a fence device, and that run fails. It is retried only if the fencing is
+// still requested.
+func TestFenceDeviceIsRetriedOnlyIfStillRequested(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		r := newReportCase()
 		c := r.coordinator()

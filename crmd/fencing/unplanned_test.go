@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-func TestUnplannedFencingIsWithdrawnOnlyIfClusterRequestedIt(t *testing.T) {
+// Only a fencing that the cluster requested is withdrawn. An administrator's request and an unfencing continue.
+func TestFencingIsWithdrawnWhenNoLongerScheduled(t *testing.T) {
 	for _, tc := range []struct {
 		name, client, action string
 		unplanned, wantRun   bool
