@@ -11,7 +11,7 @@ import (
 
 // A node that was cut off must stay marked as cut off. Otherwise it would be unfenced while it
 // still runs services from before the fencing.
-func TestNodeStaysCutOffAfterFalseFencingReport(t *testing.T) {
+func TestStorageFencingSurvivesFalseFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")
 	r.Fence(Report{CutsOff: true}, 1)
