@@ -66,7 +66,8 @@ func schedulerView(t *testing.T, l *Node) (monitored, failed bool) {
 	return monitored, c.FindResource("fs", status.MatchExact).Is(status.Failed)
 }
 
-func TestFailureOfEndedMonitorDoesNotCountAsRunningMonitor(t *testing.T) {
+// The failure record of a monitor that has ended must not make the scheduler believe that the monitor still runs.
+func TestEndedMonitorDoesNotCountAsRunning(t *testing.T) {
 	for name, end := range monitorEndings {
 		for onFail, rc := range map[string]lrmd.ExitCode{"restart": outcome.Degraded, "ignore": outcome.GenericError} {
 			l := nodeWithMonitorResults(t, onFail, rc)
@@ -81,7 +82,7 @@ func TestFailureOfEndedMonitorDoesNotCountAsRunningMonitor(t *testing.T) {
 	}
 }
 
-func TestEndOfMonitorKeepsItsLatestVerdict(t *testing.T) {
+func TestEndedMonitorKeepsItsLatestResult(t *testing.T) {
 	const ok, bad = outcome.OK, outcome.GenericError
 	for name, end := range monitorEndings {
 		for _, results := range [][]lrmd.ExitCode{{bad, ok}, {outcome.NotRunning, ok}, {bad}, {ok, bad}, {bad, ok, bad}} {
@@ -94,7 +95,7 @@ func TestEndOfMonitorKeepsItsLatestVerdict(t *testing.T) {
 	}
 }
 
-func TestCancelWritesTheMarkedFailure(t *testing.T) {
+func TestCancelMarksFailureRecordAsCanceled(t *testing.T) {
 	l := nodeWithMonitorResults(t, "ignore", outcome.GenericError)
 	monitorEndings["canceled"](l)
 	request := l.Take()[0].(step.Write).Req

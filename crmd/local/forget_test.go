@@ -47,7 +47,8 @@ func TestLostStartIsRepeatedAfterRefresh(t *testing.T) {
 	}
 }
 
-func TestOperationIsWithdrawnIfCanceledWhileExecutorWatchIsDown(t *testing.T) {
+// An operation is canceled while the controller's watch on the executor is down. Its pending record must be withdrawn.
+func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	l.Now.Wall = time.Unix(1600000000, 0)
@@ -70,7 +71,7 @@ func TestOperationIsWithdrawnIfCanceledWhileExecutorWatchIsDown(t *testing.T) {
 
 // A stop is repeated because its result was lost. The second attempt finishes so quickly that its result is in the new
 // executor's snapshot. That snapshot arrives before the executor has acknowledged the request.
-func TestResultMayArriveInSnapshotBeforeRequestIsAcknowledged(t *testing.T) {
+func TestResultMayArriveBeforeAcknowledgement(t *testing.T) {
 	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
 		l := nodeRunning(t, orderedConfig)
 		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

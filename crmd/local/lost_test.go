@@ -29,7 +29,7 @@ func takeRequests(l *Node) []step.Execute {
 // The executor dies before it answers a request. The new executor's snapshot lists the operation as lost. The
 // controller retries the request, which makes the executor report the same loss a second time. That second report may
 // arrive before or after the answer, or be missed. In each case the operation must be repeated exactly once.
-func TestLostOperationIsRepeatedOnlyOnceWhenRequestIsRetried(t *testing.T) {
+func TestLostOperationIsRepeatedOnlyOnce(t *testing.T) {
 	for _, report := range []string{"missed", "before the answer", "after the answer"} {
 		l := nodeRunning(t, orderedConfig)
 		l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

@@ -21,7 +21,7 @@ func withMeta(config, name, value string) string {
 }
 
 // The resource "app" needs no quorum, but "fs" and "log" do. Only the order with "fs" is mandatory.
-func TestQuorumLossKeepsTheOrderOfAResourceThatNeedsNoQuorum(t *testing.T) {
+func TestQuorumLossRespectsMandatoryOrdering(t *testing.T) {
 	free := withMeta(orderedConfig, "requires", "nothing")
 	for name, tc := range map[string]struct {
 		config string
@@ -39,7 +39,9 @@ func TestQuorumLossKeepsTheOrderOfAResourceThatNeedsNoQuorum(t *testing.T) {
 	}
 }
 
-func TestUnmanagedResourceThatIsFoundDuringOwnStopsKeepsRunning(t *testing.T) {
+// A probe finds an unmanaged resource while the node is stopping its resources without a DC. That resource must keep
+// running.
+func TestQuorumLossSparesNewlyProbedUnmanagedResource(t *testing.T) {
 	l := nodeRunning(t, withMeta(orderedConfig, "is-managed", "false"), "log")
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)
@@ -54,7 +56,7 @@ func TestUnmanagedResourceThatIsFoundDuringOwnStopsKeepsRunning(t *testing.T) {
 }
 
 // A refresh cancels the operations of a resource that are still queued in the executor.
-func TestOwnStopIsRepeatedIfARefreshCancelsIt(t *testing.T) {
+func TestStopWithoutDCIsRepeatedAfterRefresh(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.GotMetadata(stopOfFS.Agent, "<resource-agent/>", nil)
@@ -71,7 +73,7 @@ func TestOwnStopIsRepeatedIfARefreshCancelsIt(t *testing.T) {
 }
 
 // The stop has to wait in the executor until a notification from the former DC has ended.
-func TestOwnStopMayWaitForANotification(t *testing.T) {
+func TestStopWithoutDCMayWaitForNotification(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "app")
 	l.Now.Wall, l.ready = time.Unix(1600000000, 0), true
 	notify := stopOfFS

@@ -53,7 +53,7 @@ func finishStep(l *Node, x step.Execute) []string {
 
 // The DC sends an action just before the ring breaks, and it is delivered in the new ring. By then, the node is stopping
 // "fs", which "app" needs.
-func TestLateOrderDoesNotActivateAResourceAfterQuorumLoss(t *testing.T) {
+func TestLateActionActivatesNothingAfterQuorumLoss(t *testing.T) {
 	for _, action := range []string{"start", "promote", "migrate_from", "reload-agent"} {
 		for _, stopped := range []bool{false, true} {
 			l := joinedNode(t, orderedConfig, "fs")
@@ -68,7 +68,9 @@ func TestLateOrderDoesNotActivateAResourceAfterQuorumLoss(t *testing.T) {
 	}
 }
 
-func TestOrdersAreAcceptedIfOwnStopsDoNotConcernThem(t *testing.T) {
+// A node has stopped its resources after losing quorum. It must still accept the start of a resource that needs no
+// quorum, and any start once quorum has returned.
+func TestStopsWithoutDCDoNotBlockUnrelatedActions(t *testing.T) {
 	l := joinedNode(t, withMeta(orderedConfig, "requires", "nothing"), "log")
 	l.QuorumLost()
 	runOperations(l, "")
@@ -82,7 +84,7 @@ func TestOrdersAreAcceptedIfOwnStopsDoNotConcernThem(t *testing.T) {
 
 // The stop of "slow" outlasts a period with quorum, in which the DC starts "app". The plan from the first loss of
 // quorum would stop "fs" next.
-func TestOwnStopsIncludeAResourceThatStartedMeanwhile(t *testing.T) {
+func TestStopsWithoutDCIncludeNewlyStartedResource(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
 	l := joinedNode(t, config, "fs", "slow")
@@ -102,7 +104,7 @@ func TestOwnStopsIncludeAResourceThatStartedMeanwhile(t *testing.T) {
 
 // Neither "fs" nor "app" needs quorum, so the first plan leaves them running. Then a shutdown begins. A probe has made
 // "fs" look like the resource that was started last.
-func TestShutdownDuringOwnStopsKeepsTheOrder(t *testing.T) {
+func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 	config := strings.Replace(withMeta(orderedConfig, "requires", "nothing"), `<primitive id="fs" template="dummy">`,
 		`<primitive id="fs" template="dummy"><meta_attributes id="f"><nvpair id="f1" name="requires" value="nothing"/></meta_attributes>`, 1)
 	for name, begin := range map[string]func(*Node){"quorum": (*Node).QuorumLost, "messaging": (*Node).onMessagingTimeout} {
@@ -120,7 +122,7 @@ func TestShutdownDuringOwnStopsKeepsTheOrder(t *testing.T) {
 }
 
 // The migrate_to of "app" has succeeded on node2, so "app" may run here although this node has no record of it.
-func TestOwnStopsIncludeAResourceThatHasJustMigratedHere(t *testing.T) {
+func TestStopsWithoutDCIncludeIncomingMigration(t *testing.T) {
 	const status = `<status><node_state id="1" uname="node1"><lrm id="1"/></node_state>
 <node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy">
 <lrm_rsc_op id="app_migrate_to_0" operation="migrate_to" call-id="5" rc-code="0" op-status="0" interval="0"

@@ -43,7 +43,7 @@ func TestStopOfAUniqueInstanceKeepsItsNumber(t *testing.T) {
 }
 
 // If globally-unique is turned off, the scheduler calls the running instance "ip", and gives its old name as the long ID.
-func TestOrderReachesAnInstanceUnderItsFormerName(t *testing.T) {
+func TestActionFindsCloneInstanceByItsFormerName(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)
 		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: stopOfFS.UserData, Action: graph.Action{
