@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestWaitForCurrentCIBIsLimitedOnlyIfClusterNeedsNoMajority(t *testing.T) {
+// The DC's wait for a current CIB has a time limit only if the cluster can have quorum without a majority.
+func TestWaitForCurrentCIBDependsOnQuorumRules(t *testing.T) {
 	in, out := messaging.Node{Member: true}, messaging.Node{}
 	for name, tc := range map[string]struct {
 		quorum messaging.QuorumView
