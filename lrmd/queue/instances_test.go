@@ -117,7 +117,8 @@ func TestProbeWithNewParametersAlsoLooksForTheOldInstance(t *testing.T) {
 	}
 }
 
-func TestProbeRunsOnceIfResourceIsFoundOrParametersAreUnchanged(t *testing.T) {
+// A probe runs only once if it finds the resource, or if the parameters have not changed.
+func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 	for device, exit := range map[string]lrmd.ExitCode{"old": 7, "new": 0} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
