@@ -29,7 +29,8 @@ func (m *machine) restart() {
 	m.must(m.start())
 }
 
-func TestPoisonPillFailsOnlyIfResourcesStayActiveWithoutWatcher(t *testing.T) {
+// A poison pill for a stopped node fails only if the node has left resources running without an SBD watcher.
+func TestPoisonPillFailsOnlyForDetachedNode(t *testing.T) {
 	leaveIdle := func(m *machine) {
 		m.vouch()
 		m.Vouch(lrmd.Standing{Left: true})

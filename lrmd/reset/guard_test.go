@@ -151,7 +151,8 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 	})
 }
 
-func TestRestartedExecutorRemembersWhichDisksMayHaveStalePoisonPills(t *testing.T) {
+// A restarted executor remembers which disks may still hold a stale poison pill.
+func TestRestartedExecutorTellsStalePillsFromNewOnes(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		late, away := m.tree.Abs("/late"), m.tree.Abs("/away")

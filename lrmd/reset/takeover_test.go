@@ -41,7 +41,7 @@ func TestNewSBDWatcherDoesNotPreventPendingWatchdogReset(t *testing.T) {
 // The executor crashes with the watchdog armed, after the controller has left the cluster. The next
 // executor starts a new SBD watcher, which first waits for SBD_DELAY_START. The watchdog must not reset the
 // machine during that wait.
-func TestWatchdogDoesNotFireDuringSBDStartDelayAfterExecutorCrash(t *testing.T) {
+func TestWatchdogDoesNotFireDuringSBDStartDelay(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.vouch()
 		m.Vouch(lrmd.Standing{Left: true})
