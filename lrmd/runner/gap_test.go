@@ -38,7 +38,9 @@ func (f *fullFile) Clear() error {
 	return os.Truncate(f.path, 0)
 }
 
-func TestAgentOfCrashedExecutorIsKilledEvenIfJournalIsIncomplete(t *testing.T) {
+// The next executor must kill the agent of a crashed executor, even if a full file system kept that agent out of the
+// journal.
+func TestLeftoverAgentIsKilledDespiteIncompleteJournal(t *testing.T) {
 	for name, full := range map[string]bool{"control": false, "full file system": true} {
 		t.Run(name, func(t *testing.T) {
 			agentDir := t.TempDir()

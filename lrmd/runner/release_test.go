@@ -53,7 +53,9 @@ func TestExecutorRemembersActiveResourcesAfterHistoryIsDeleted(t *testing.T) {
 	check("after a restart", open(t, cfg))
 }
 
-func TestDisownedResourceIsNoStrayButKeepsItsParameters(t *testing.T) {
+// After Disown, the executor no longer reports the resource as possibly running. It keeps the resource's parameters,
+// even across restarts.
+func TestDisownKeepsOnlyResourceParameters(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	cfg := config(t, d)

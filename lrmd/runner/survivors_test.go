@@ -106,8 +106,9 @@ timeout 100 sh -c 'echo "$1 $$" >"$OCF_RESKEY_fifo"; exec sleep 100' sh $$ >/dev
 while :; do sleep 0.05; done
 `
 
-// The test imitates the crash with a copy of the journal.
-func TestCommandsInOtherProcessGroupsAreKilledAfterExecutorCrash(t *testing.T) {
+// An agent's commands must be killed even if they run in other process groups. The test imitates the crash with a copy
+// of the journal.
+func TestAgentCommandsAreKilledAfterExecutorCrash(t *testing.T) {
 	dir := t.TempDir()
 	installAgent(t, dir, "Group", groupingAgent)
 	cfg := config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()}))

@@ -125,7 +125,7 @@ func installAgent(t *testing.T, dir, name, script string) {
 
 // A start action that cannot be killed must block only its own resource, and a monitor that cannot be
 // killed must block nothing. Both must remain true however often the executor restarts.
-func TestUnkillableAgentBlocksOnlyItsOwnResourceAfterExecutorRestart(t *testing.T) {
+func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}
