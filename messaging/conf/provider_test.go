@@ -10,7 +10,7 @@ import (
 )
 
 // With a nodelist, the quorum settings take effect even if no provider is named.
-func TestSecondQuorumDrawsWarningWithoutProvider(t *testing.T) {
+func TestUnsafeQuorumOptionsWarnWithoutProvider(t *testing.T) {
 	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nexpected_votes: 2\n}\nnodelist {\n"
 	for id := 1; id <= 4; id++ {
 		text += fmt.Sprintf("node {\nnodeid: %d\nname: node%d\nring0_addr: 192.0.2.%d\n}\n", id, id, id)
