@@ -325,7 +325,7 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 
 // Node 1 is waiting for node 2's quorum lease to expire. Meanwhile, the arbitration server grants
 // its vote and withdraws it again.
-func TestQuorumEndsIfDeviceVoteIsWithdrawnWhileWaitingForLease(t *testing.T) {
+func TestQuorumEndsIfVoteIsWithdrawnDuringLeaseWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")
 		splitInto(l, side{1}, side{2})

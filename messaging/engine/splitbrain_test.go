@@ -159,7 +159,7 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 // In a five-node cluster, nodes 1, 2 and 3 form a quorate partition. Just before the
 // last_man_standing window ends, node 3 moves to the partition of nodes 4 and 5. Node 3 therefore
 // misses the message that lowers the expected votes. At most one partition may be quorate.
-func TestQuorumStaysUniqueIfNodeMissesReductionOfExpectedVotes(t *testing.T) {
+func TestMissedVoteReductionCausesNoSplitBrain(t *testing.T) {
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
 }

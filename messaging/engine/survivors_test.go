@@ -88,7 +88,7 @@ func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
 // Four nodes lose one, and do not need the device. The device takes several seconds to decide about
 // their ring, as it does with heuristics or a new disk leader. Meanwhile a second node leaves. The
 // last two nodes must wait for the device instead of losing quorum.
-func TestRingWaitsForDeviceThatIsStillDecidingAboutPreviousRing(t *testing.T) {
+func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}, 4: {}}
 		l := votingLab(t, 4, "device {\nmodel: net\nvotes: 1\nnet {\nhost: 192.0.2.100\n}\n}",
