@@ -85,7 +85,8 @@ func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	}
 }
 
-func TestUnmanagedMemberWithNewParametersDoesNotRestartDependents(t *testing.T) {
+// A parameter of an unmanaged member of a cloned group changes.
+func TestUnmanagedGroupMemberDoesNotRestartDependents(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
 	p.settle()
 	member := document.ByID(p.root, "primitive", "a2")
