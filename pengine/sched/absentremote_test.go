@@ -28,7 +28,9 @@ xml nodes <node id="far" uname="far" type="remote"/>
 	})
 }
 
-func TestRemoteNodeIsNotifiedOnlyIfItsConnectionCanBeTakenOver(t *testing.T) {
+// The node that hosts the remote connection is lost. The remote node is notified only if another node can take over
+// the connection, which requires quorum.
+func TestRemoteNodeIsNotifiedOnlyIfReachable(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 clone c meta.notify=true
   primitive p

@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-func TestInterleavedCloneAvoidsEveryInstanceOfAntiColocatedClone(t *testing.T) {
+// An interleaved clone must avoid every instance of the other clone.
+func TestAntiColocatedClonesShareNoNode(t *testing.T) {
 	root := settledStack(t, `node n3
 clone a meta.clone-max=2
   primitive ap

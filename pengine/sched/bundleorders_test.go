@@ -80,7 +80,7 @@ order o2 box app`)
 
 // The promoted instance should move, but it cannot be demoted because a resource that depends on it is
 // blocked. Later transitions must not keep restarting the other dependent instances.
-func TestBlockedDemotionDoesNotRestartDependentsInEveryTransition(t *testing.T) {
+func TestBlockedDemotionCausesNoRestartLoop(t *testing.T) {
 	root := settledStack(t, `clone lower meta.promotable=true
   primitive drbd
 clone mid

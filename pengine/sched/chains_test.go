@@ -42,7 +42,7 @@ func TestDependentOfGroupMemberRestartsWithTheGroup(t *testing.T) {
 	}
 }
 
-func TestCloneMinHoldsUnderDependentThatCannotStop(t *testing.T) {
+func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		cutOff  func(*etree.Element, string)
 		results []string
@@ -61,7 +61,7 @@ func TestCloneMinHoldsUnderDependentThatCannotStop(t *testing.T) {
 	}
 }
 
-func TestInstanceAboveCloneMinStopsBesideBlockedDependent(t *testing.T) {
+func TestInstanceAboveCloneMinStopsDespiteBlockedDependent(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")
@@ -100,7 +100,8 @@ func TestBlockedRestartDoesNotRestartOtherDependentsForever(t *testing.T) {
 	}
 }
 
-func TestStartThatWaitsForProbeOnPendingNodeDrawsWarning(t *testing.T) {
+// The start waits for a probe on a node that has not joined yet.
+func TestStartBlockedByPendingNodeCausesWarning(t *testing.T) {
 	for kind, a := range kindsOf("a", "meta.target-role=Stopped") {
 		if kind == "bundle" || kind == "cloned group" {
 			continue // their instances are running already, so the start does not wait

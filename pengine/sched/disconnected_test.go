@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-func TestDependentsOfInstanceOnUnattendedNode(t *testing.T) {
+func TestDependentsOfInstanceOnDisconnectedRemoteNode(t *testing.T) {
 	const text = `primitive far ocf:pacemaker:remote meta.maintenance=true
 clone c meta.promotable=true
   primitive p
@@ -35,7 +35,7 @@ ran n2 p start
 	})
 }
 
-func TestDependentsOfBundleOnUnattendedNode(t *testing.T) {
+func TestDependentsOfBundleOnDisconnectedRemoteNode(t *testing.T) {
 	text := "primitive far ocf:pacemaker:remote meta.maintenance=true\n" + webBundle + `primitive app
 location away app far -INFINITY resource-discovery=never
 order o web app

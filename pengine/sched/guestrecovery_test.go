@@ -27,8 +27,9 @@ defaults resource-stickiness=100
 `
 )
 
-// No fence device knows a guest node, so a request to fence one would fail forever.
-func TestGuestThatHostsReplicaIsFencedOnlyThroughItsContainer(t *testing.T) {
+// No fence device knows a guest node, so a request to fence one would fail forever. The guest node hosts a bundle
+// replica.
+func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
 		"stonith-action=off": {"option stonith-action=off", "stonith-g-reboot@g", "stonith-g-off"},
@@ -46,7 +47,7 @@ func TestGuestThatHostsReplicaIsFencedOnlyThroughItsContainer(t *testing.T) {
 }
 
 // The replica is fenced by stopping its container, which needs the connection to the remote node.
-func TestConnectionDoesNotWaitForTheFencingOfReplicaBehindIt(t *testing.T) {
+func TestRemoteConnectionDoesNotWaitForReplicaFencing(t *testing.T) {
 	for name, config := range map[string]string{
 		"the connection requires fencing":   "defaults requires=fencing\n",
 		"its prerequisite requires fencing": "primitive net\norder o net far\nran n1 net start\n",
@@ -61,8 +62,9 @@ func TestConnectionDoesNotWaitForTheFencingOfReplicaBehindIt(t *testing.T) {
 	}
 }
 
-// The container stops only after its dependent resource, which needs the connection to the remote node.
-func TestConnectionDoesNotWaitForTheFencingOfGuestThatWaitsForIt(t *testing.T) {
+// The guest is fenced by stopping its container. The container stops only after its dependent resource, which needs
+// the connection to the remote node.
+func TestRemoteConnectionDoesNotWaitForGuestFencing(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "lost", `primitive far ocf:pacemaker:remote
 primitive vm meta.remote-node=g
 primitive net

@@ -10,7 +10,8 @@ import (
 
 const promotableDB = "clone c meta.promotable=true\n  primitive db op.monitor=10s op.monitor=11s,role=Promoted\n"
 
-func TestInstanceIsDemotedBeforeItsPrerequisiteFallsBelowCloneMin(t *testing.T) {
+// An instance is demoted before its prerequisite clone falls below clone-min.
+func TestDemotionPrecedesDropBelowCloneMin(t *testing.T) {
 	const config = promotableDB + "clone a meta.clone-min=2\n  primitive ap op.monitor=10s\norder o a c then-action=promote"
 	t.Run("restart", func(t *testing.T) {
 		g := afterResults(t, settledStack(t, config), "ap_monitor_10000@n2=1").Result.Graph
@@ -28,7 +29,8 @@ func TestInstanceIsDemotedBeforeItsPrerequisiteFallsBelowCloneMin(t *testing.T) 
 	})
 }
 
-func TestInstanceStaysPromotedWhileOneAlternativePrerequisiteRuns(t *testing.T) {
+// The prerequisites form a set with require-all=false.
+func TestInstanceStaysPromotedWhileAnyPrerequisiteRuns(t *testing.T) {
 	root := settledStack(t, promotableDB+`primitive x
 group y
   primitive yp

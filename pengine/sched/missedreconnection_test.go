@@ -9,7 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-func TestUnprobedRemoteNodeIsFencedOnlyIfAttemptsToConnectMayNeverRunOut(t *testing.T) {
+// The connection to an unprobed remote node fails to start. The node is fenced only if reconnect_interval is set,
+// because the attempts to connect may then never run out.
+func TestUnprobedRemoteNodeIsFencedWithReconnectInterval(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
 xml nodes <node id="far" uname="far" type="remote"/>

@@ -58,7 +58,8 @@ func requireBlocked(t *testing.T, root *etree.Element, step string, results ...s
 	}
 }
 
-func TestPrerequisiteKeepsRunningUnderInstanceThatIsOutOfReach(t *testing.T) {
+// The dependent may be running on a node that is pending, unprobed, or lost and not fenced.
+func TestUnreachableDependentKeepsPrerequisiteRunning(t *testing.T) {
 	for kind, dependent := range map[string]string{
 		"primitive":      "primitive b\nlocation l b n1 10\norder o a b",
 		"clone":          "clone b\n  primitive bp\norder o a b",
@@ -94,7 +95,8 @@ func TestPromotionWaitsForProbeOnPendingNode(t *testing.T) {
 	requireBlocked(t, root, "promote db")
 }
 
-func TestPendingNodeDoesNotDelayFailoverOfKnownPromotedInstance(t *testing.T) {
+// The promoted instance is known to have run on the lost node.
+func TestPendingNodeDoesNotDelayPromotionFailover(t *testing.T) {
 	root := settledStack(t, "node n3\nclone c meta.promotable=true\n  primitive db")
 	awaitFirstJoin(root, "n3")
 	document.Set(stateOfNode(root, "n1"), "in_ccm", "false")
@@ -103,7 +105,7 @@ func TestPendingNodeDoesNotDelayFailoverOfKnownPromotedInstance(t *testing.T) {
 	}
 }
 
-func TestStartThatIsOrderedAfterImpossibleStopIsBlocked(t *testing.T) {
+func TestBlockedStopBlocksOrderedStart(t *testing.T) {
 	for aKind, a := range kindsOf("a", blocksOnFailedStop) {
 		for bKind, b := range kindsOf("b", "meta.target-role=Stopped") {
 			if aKind == "bundle" || bKind == "bundle" {
@@ -131,7 +133,7 @@ func TestStartThatIsOrderedAfterImpossibleStopIsBlocked(t *testing.T) {
 	}
 }
 
-func TestPromotionThatIsOrderedAfterImpossibleDemotionIsBlocked(t *testing.T) {
+func TestBlockedDemotionBlocksOrderedPromotion(t *testing.T) {
 	root := settledStack(t, `clone a meta.promotable=true
   primitive drbd op.demote=0,on-fail=block
 clone b meta.promotable=true meta.target-role=Unpromoted
@@ -142,7 +144,9 @@ order o a b first-action=demote then-action=promote`)
 	requireBlocked(t, root, "promote db", "drbd_demote_0@n1=1")
 }
 
-func TestNoInstanceIsPromotedWhileDemotionWaitsForDependentOnPendingNode(t *testing.T) {
+// The demotion must wait for a dependent that may be running on a pending node. No other instance may be promoted in
+// the meantime.
+func TestDependentOnPendingNodeBlocksRoleChange(t *testing.T) {
 	for name, cutOff := range map[string]func(*etree.Element, string){"pending": awaitController, "unprobed": awaitFirstJoin} {
 		t.Run(name, func(t *testing.T) {
 			root := settledStack(t, "node n3\n"+promotableDB+

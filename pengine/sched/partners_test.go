@@ -67,7 +67,7 @@ func TestInterleavedInstanceWithoutPartnerIsAvoided(t *testing.T) {
 	}
 }
 
-func TestInstanceIsPromotedBesideItsPartner(t *testing.T) {
+func TestInstanceIsPromotedWhereItsPrerequisiteRuns(t *testing.T) {
 	for kind, a := range prerequisitesOnSecondNode {
 		for _, symmetrical := range []string{"true", "false"} {
 			t.Run(kind+"/"+symmetrical, func(t *testing.T) {

@@ -151,7 +151,8 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 	}
 }
 
-func TestPrerequisiteKeepsRunningWhileDependentMayRunOnUnfencedNode(t *testing.T) {
+// The dependent has failed to stop on a lost node, so it may still be running there.
+func TestDependentOnUnfencedNodeKeepsPrerequisiteRunning(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0
 node n1

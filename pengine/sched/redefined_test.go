@@ -13,7 +13,7 @@ import (
 
 const migratableVM = "primitive vm meta.allow-migrate=true params.size=1\nlocation l vm n1 10"
 
-func TestResourceWithChangedParameterIsRestartedInsteadOfMigrated(t *testing.T) {
+func TestParameterChangeTurnsMigrationIntoRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		interrupted bool
 		want        []string

@@ -15,7 +15,8 @@ location l p far 100
 ran far p start
 `
 
-func TestShutdownLockDoesNotHideConnectionOnNodeListedLast(t *testing.T) {
+// The node that hosts the connection is listed after the remote node.
+func TestShutdownLockDoesNotHideRemoteConnection(t *testing.T) {
 	const (
 		text       = remoteBeforeItsHolder + "primitive far ocf:pacemaker:remote"
 		connection = "\nran n3 far start\n"

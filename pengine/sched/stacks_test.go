@@ -149,7 +149,9 @@ colocation c g drbd-clone INFINITY with-rsc-role=Promoted`)
 	}
 }
 
-func TestMigratedResourceIsNotRestartedByTheCleanupOfItsPrerequisite(t *testing.T) {
+// Two ordered resources are migrating when the transition is interrupted. Completing the first resource's migration
+// must not restart the second resource.
+func TestInterruptedMigrationDoesNotRestartDependent(t *testing.T) {
 	root := settledStack(t, `primitive vm1 meta.allow-migrate=true
 primitive vm2 meta.allow-migrate=true
 location l1 vm1 n1 10

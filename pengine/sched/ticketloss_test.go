@@ -13,7 +13,7 @@ import (
 )
 
 // Another site starts the resources of a revoked ticket, so a node that is out of reach must not keep them running here.
-func TestTicketLossIsNotDelayedByNodeThatIsOutOfReach(t *testing.T) {
+func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 	const dependent = "clone b\n  primitive bp\nlocation l c n3 -INFINITY\ngranted T true\n"
 	for kind, tc := range map[string]struct{ config, step string }{
 		"stop": {"primitive c\n" + dependent + "order o c b\nticket t c T", "stop c on n2"},

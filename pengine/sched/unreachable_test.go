@@ -108,7 +108,9 @@ order o base b then-action=promote
 	scheduleOnTwoNodes(t, "", config+"ran n1 b-1 monitor interval=30s rc=1").checkOrder(t, "b-podman-1_stop_0@n1", "base_stop_0@n2")
 }
 
-func TestPrerequisiteOfUnprobedResourceWaitsForAnUnreachableNode(t *testing.T) {
+// An unprobed resource may be running on an unreachable remote or guest node. Its prerequisite stops only after that
+// node has been fenced or reconnected.
+func TestPrerequisiteStopWaitsForUnreachableNode(t *testing.T) {
 	const (
 		primitive = stoppingBase + "primitive p\norder o base p\n"
 		clone     = stoppingBase + promotableClone + "order o base c then-action=promote\n"
@@ -144,7 +146,9 @@ func TestUnprobedResourceWaitsForRemovedGuest(t *testing.T) {
 
 const oneReplica = "bundle b podman.image=i podman.promoted-max=1 network.control-port=9999\n  primitive p\nlocation l b n2 100\n"
 
-func TestPromotedInstanceOnRemovedGuestInMaintenanceKeepsItsRole(t *testing.T) {
+// A guest node is removed from the configuration while its host is in maintenance. The promoted instance on that guest
+// keeps its role, so no other instance is promoted.
+func TestRemovedGuestInMaintenanceBlocksPromotion(t *testing.T) {
 	const maintenance = "attr.maintenance=true"
 	scheduleOnTwoNodes(t, maintenance, promotableClone+"ran n2 p start\n"+runningGuest+"ran g p promote").checkAbsent(t, "p_promote")
 	scheduleOnTwoNodes(t, maintenance, oneReplica+runningReplicas+"ran b-1 p promote").checkAbsent(t, "p_promote")

@@ -19,12 +19,13 @@ const (
 
 var remoteWithHistory = strings.Replace(runningRemote, `<lrm id="far"/>`, `<lrm id="far"><lrm_resources/></lrm>`, 1)
 
-func TestPromotionWaitsForRemoteDemotionWhenConnectionIsBlocked(t *testing.T) {
+// The promoted instance is on the remote node. No other instance may be promoted until that one has been demoted.
+func TestBlockedRemoteConnectionDelaysPromotion(t *testing.T) {
 	text := blockedConnection + remoteWithHistory + promotableClone + "ran n2 p start\nran far p promote"
 	scheduleOnTwoNodes(t, "lost", text).checkAbsent(t, "p_promote")
 }
 
-func TestUnprobedResourceIsBlockedWhileItsNodeIsOutOfReach(t *testing.T) {
+func TestUnreachableNodeBlocksUnprobedResource(t *testing.T) {
 	for name, c := range map[string]struct{ n1, text string }{
 		"the connection cannot start": {"lost", blockedConnection + runningRemote},
 		"the status section is lost":  {"", blockedConnection + knownRemote},
