@@ -13,7 +13,7 @@ import (
 
 // Debian's postgresql.service and ceph.target run nothing themselves. Their servers are units with
 // PartOf=, which systemd stops only after it has reported the stop job as done.
-func TestSystemdUnitIsNotStoppedBeforeItsParts(t *testing.T) {
+func TestSystemdStopWaitsForPartOfUnits(t *testing.T) {
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"
 	c := newCluster(t, 1)
 	n := c.Node(1)
