@@ -34,23 +34,33 @@ func Of(rows ...Row) *Table { return &Table{rows} }
 // Gated returns a copy of the table that calls the gate function before it runs any agent. If that
 // function returns an error, the agent does not run. Use the copy only to run agents.
 func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
+	return t.Wrapped(func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
+		if err := gate(ctx, req); err != nil {
+			return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
+		}
+		return run()
+	})
+}
+
+// A Wrapper returns the result of a request. It calls the run function to run the request's agent.
+type Wrapper func(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result
+
+// Wrapped returns a copy of the table that runs all agents through a wrapper. Use the copy only to run agents.
+func (t *Table) Wrapped(wrapper Wrapper) *Table {
 	rows := slices.Clone(t.rows)
 	for i, r := range rows {
-		rows[i].Class = gated{r.Class, gate}
+		rows[i].Class = wrapped{r.Class, wrapper}
 	}
 	return Of(rows...)
 }
 
-type gated struct {
+type wrapped struct {
 	Class
-	gate func(context.Context, agents.Request) error
+	wrapper Wrapper
 }
 
-func (g gated) Run(ctx context.Context, req agents.Request) agents.Result {
-	if err := g.gate(ctx, req); err != nil {
-		return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
-	}
-	return g.Class.Run(ctx, req)
+func (w wrapped) Run(ctx context.Context, req agents.Request) agents.Result {
+	return w.wrapper(ctx, req, func() agents.Result { return w.Class.Run(ctx, req) })
 }
 
 // Class returns the class with the given name.

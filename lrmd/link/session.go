@@ -126,5 +126,14 @@ func (s *Session) Done() <-chan struct{} { return s.mux.CloseChan() }
 // Silence returns the time since data was last received from the peer.
 func (s *Session) Silence() time.Duration { return time.Since(*s.conn.at.Load()) }
 
+// Answers reports whether the peer responds to a request. If it does not, the session ends.
+func (s *Session) Answers() bool {
+	_, err := s.mux.Ping()
+	if err != nil {
+		s.Close()
+	}
+	return err == nil
+}
+
 // Close ends the session and all its streams.
 func (s *Session) Close() error { return s.mux.Close() }

@@ -82,7 +82,7 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	programs := classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
 	var err error
 	m.executor, err = runner.New(runner.Config{
-		Classes: classes.New(programs).Gated(m.awaitCluster), Queue: queue.DefaultConfig(runtime.NumCPU()), CloseGrace: closeGrace,
+		Classes: classes.New(programs).Wrapped(m.runAttached), Queue: queue.DefaultConfig(runtime.NumCPU()), CloseGrace: closeGrace,
 		Dir: filepath.Join(env.Paths.RunDir(), "remoted"), Clock: env.Clock, Log: env.Log, Metrics: env.Metrics,
 	})
 	if err != nil {
@@ -135,15 +135,26 @@ func (m *machine) clearHistory(ctx context.Context) {
 	}
 }
 
-// awaitCluster delays recurring operations while no cluster node is attached. Otherwise,
+// runAttached delays recurring operations while no cluster node is attached. Otherwise,
 // monitors that query the CIB, such as those of databases, would fail needlessly while the
 // connection moves to another cluster node.
-func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
+//
+// A session outlives a dead cluster node by several seconds. A monitor that fails in a
+// session whose peer is gone is therefore repeated once in the next session.
+func (m *machine) runAttached(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
 	if req.Interval == 0 {
-		return nil
+		return run()
 	}
-	_, err := m.waitForSession(ctx)
-	return err
+	for repeated := false; ; repeated = true {
+		s, err := m.waitForSession(ctx)
+		if err != nil {
+			return agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
+		}
+		res := run()
+		if repeated || res.Exit == agents.OK || res.Exit == agents.RunningPromoted || ctx.Err() != nil || s.Answers() {
+			return res
+		}
+	}
 }
 
 // waitForSession waits until a cluster node is attached and returns its session.
@@ -151,7 +162,11 @@ func (m *machine) waitForSession(ctx context.Context) (*link.Session, error) {
 	for ctx.Err() == nil {
 		_, s, changed := m.door.State()
 		if s != nil {
-			return s, nil
+			select {
+			case <-s.Done(): // the state is about to change
+			default:
+				return s, nil
+			}
 		}
 		select {
 		case <-changed:
