@@ -45,6 +45,25 @@ func TestGuestNodeStartsInItsNewContainerOnceTheFormerOneIsEmpty(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+"primitive vm").checkOrder(t, "vm2_start_0@n2", "g_start_0@n2")
 }
 
+func TestRenamedGuestNodeIsConnectedOnceItsFormerConnectionHasStopped(t *testing.T) {
+	const text = runningGuest + `primitive vm meta.remote-node=h
+location lv vm n1 100
+primitive p
+ran n1 p monitor rc=7
+ran n2 p monitor rc=7
+ran g p start
+`
+	w := scheduleOnTwoNodes(t, "", text)
+	w.checkOrder(t, "p_stop_0@g", "g_stop_0@n1")
+	w.checkAbsent(t, "h_start")
+	w.checkAbsent(t, "vm_stop")
+
+	disconnected := strings.Replace(text, `in_ccm="true"`, `in_ccm="false"`, 1) + "ran g p stop\nran n1 g stop\n"
+	w = scheduleOnTwoNodes(t, "", disconnected)
+	w.checkOrder(t, "h_start_0@n1", "p_monitor_0@h")
+	w.checkAbsent(t, "vm_stop")
+}
+
 func TestResourceAboutToHostGuestAvoidsRemoteNodes(t *testing.T) {
 	const far = "primitive far ocf:pacemaker:remote\nlocation lv vm2 far 100\n" + runningRemote
 	scheduleOnTwoNodes(t, "", runningGuest+reassignedName+far).checkAbsent(t, "vm2_start_0@far")

@@ -15,7 +15,8 @@ import (
 // This file handles a configuration change that gives the name of a running node to a different
 // container. The node's history then describes the old machine, and the new container's state says
 // nothing about those resources. The name therefore keeps referring to the old machine until no
-// resources run there. Only then does the change take effect.
+// resources run there. Only then does the change take effect. Likewise, a container's guest node gets a new
+// name only once the connection with the old name has stopped, because the guest accepts only one of them.
 //
 // Pacemaker applies the change at once. For compatibility, the scheduler does the same for a CIB that
 // comes from Pacemaker.
@@ -52,6 +53,25 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	}
 	wasRemote := c.FindNode(name).IsRemote() && document.Get(state, AddressAttr) != ""
 	return wasRemote && mayHoldResources(state)
+}
+
+// connectedGuests maps the ID of each container to the names of its guest nodes whose connections may be active.
+func (c *Cluster) connectedGuests() map[string][]string {
+	guests := map[string][]string{}
+	if !c.IsRunByQuorate() {
+		return guests
+	}
+	for state := range document.Children(c.statusXML, "node_state") {
+		if c.memberSince(state) <= 0 {
+			continue
+		}
+		for h := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
+			if container := document.Get(h, "container"); container != "" && isConnection(h) && showsActive(h) {
+				guests[container] = append(guests[container], document.ID(h))
+			}
+		}
+	}
+	return guests
 }
 
 // mayHoldResources reports whether resources might be running on a remote or guest node, judging by its

@@ -5,7 +5,9 @@ package status
 
 import (
 	"maps"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/beevik/etree"
 
@@ -75,15 +77,16 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 // unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section.
 // It also adds a connection resource for each guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
+	connected := sync.OnceValue(c.connectedGuests)
 	for _, e := range childList(c.resourcesXML) {
 		switch {
 		case isConnection(e):
 			c.createRemoteNode(document.ID(e))
 		case e.Tag == "primitive":
-			c.createGuestNode(e, nodesOnly)
+			c.createGuestNode(e, nodesOnly, connected)
 		case e.Tag == "group":
 			for _, k := range childList(e) {
-				c.createGuestNode(k, nodesOnly)
+				c.createGuestNode(k, nodesOnly, connected)
 			}
 		}
 	}
@@ -103,8 +106,8 @@ func (c *Cluster) createRemoteNode(name string) {
 }
 
 // createGuestNode creates the guest node and the connection that a resource's remote-node
-// meta-attribute defines.
-func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool) {
+// meta-attribute defines. The connected function returns the result of [Cluster.connectedGuests].
+func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool, connected func() map[string][]string) {
 	meta := map[string]string{"remote-connect-timeout": "60s"}
 	for set := range document.Children(e, "meta_attributes") {
 		for p := range document.Children(set, "nvpair") {
@@ -122,6 +125,13 @@ func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool) {
 		c.warnf("%s becomes the guest node of %s once its former machine has been emptied or fenced", name, document.ID(e))
 		c.Postponed = append(c.Postponed, document.ID(e))
 		return
+	}
+	if !nodeOnly {
+		if names := connected()[document.ID(e)]; len(names) > 0 && !slices.Contains(names, name) {
+			c.warnf("%s becomes the guest node of %s once %s has been emptied and disconnected", name, document.ID(e), names[0])
+			c.Postponed = append(c.Postponed, document.ID(e))
+			return
+		}
 	}
 	c.createRemoteNode(name)
 	if nodeOnly {
