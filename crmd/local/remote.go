@@ -209,10 +209,10 @@ func (l *Node) detachBeforeAction(name, action string) {
 	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
 		l.releaseRemote(name, "its connection moves")
 	case action == "stop":
-		clean := !r.leaving && l.keepsRemoteOnline(name)
+		clean, live := !r.leaving && l.keepsRemoteOnline(name), r.live
 		l.detach(r, "its connection stops")
 		delete(l.remotes, name)
-		l.writeDisconnected(r, clean)
+		l.writeDisconnected(r, clean, live)
 	}
 }
 

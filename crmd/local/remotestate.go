@@ -108,8 +108,8 @@ func (l *Node) erase(r *remote, part string) {
 }
 
 // writeDisconnected records in the CIB that a remote node is disconnected. The clean argument is
-// true if the connection was still working when it was closed.
-func (l *Node) writeDisconnected(r *remote, clean bool) {
+// true if the connection was still working when it was closed, and live is true if it had a session.
+func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	state := view.RemoteState(r.name, "in_ccm", "false")
 	if l.HasHistory(r.name) {
 		document.Add(state, "lrm", "id", r.name, status.CleanDisconnectAttr, strconv.FormatBool(clean),
@@ -121,7 +121,8 @@ func (l *Node) writeDisconnected(r *remote, clean bool) {
 	}
 	drained := l.Seen.Attr(r.name, "shutdown") != ""
 	idle := r.ready && len(unprobed) == 0 && !slices.ContainsFunc(r.history.Resources(), (*history.Resource).Active)
-	if idle && (drained || r.shutsDown) {
+	// A remote node that is known to run nothing needs no fencing if it cannot be connected again.
+	if idle && (drained || r.shutsDown || clean && live && !r.guest) {
 		document.Set(state, "absent", "true")
 	}
 	if idle && drained {
