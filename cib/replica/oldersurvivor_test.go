@@ -87,8 +87,7 @@ func TestFirstWriteAfterOlderReleaseLeavesSurvivesMerge(t *testing.T) {
 }
 
 // One node is off while the other is downgraded, acknowledges a write with the device's vote, and is upgraded again.
-// The outdated node starts first and gets the vote, but accepts no writes. The write must survive the return of an
-// outdated node that has quorum.
+// The outdated node starts first and gets the vote, but accepts no writes. The acknowledged write must survive.
 func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)
