@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node that is cut off cannot know whether a live migration is bringing a resource to it. If it stopped watching the
-// disks, a poison pill would count as delivered although that resource keeps running. The node is isolated and runs no
-// resources.
+// An isolated, idle node cannot know whether a live migration is bringing a resource to it. If it stopped watching the
+// disks, a poison pill would count as delivered although that resource keeps running.
 func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int

@@ -95,8 +95,8 @@ func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// Node3 boots without its SBD watcher into a partition of its own. It cannot retract its self-fencing record there, so
-// the other nodes would consider it fenced by a poison pill. The cluster ignores the loss of quorum.
+// The cluster ignores the loss of quorum. Node3 boots without its SBD watcher into a partition of its own. It cannot
+// retract its self-fencing record there, so the other nodes would consider it fenced by a poison pill.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 	n := c.nodes[2]
