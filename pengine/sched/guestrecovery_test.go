@@ -27,8 +27,8 @@ defaults resource-stickiness=100
 `
 )
 
-// No fence device knows a guest node, so a request to fence one would fail forever. The guest node hosts a bundle
-// replica.
+// A guest node hosts a bundle replica. No fence device knows a guest node, so a request to fence one would fail
+// forever.
 func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
