@@ -230,6 +230,16 @@ func (c Call) SelectsTarget(o Options, i Info) bool {
 	return !isPlugin(c.Agent) && len(args) > 0 && !slices.ContainsFunc(args, c.hasFixed)
 }
 
+// FixedPlug returns the name of the parameter that makes the agent act on the same outlet or machine for every target,
+// or "" if there is none. It returns "" for cluster-glue plugins, whose "port" is usually a network port.
+func (c Call) FixedPlug(o Options) string {
+	args := o.targetArguments(Info{Undescribed: true})
+	if at := slices.IndexFunc(args, c.hasFixed); at >= 0 && !isPlugin(c.Agent) {
+		return args[at]
+	}
+	return ""
+}
+
 // hasFixed reports whether the device's configuration gives a parameter the same value for every target.
 func (c Call) hasFixed(param string) bool {
 	v, set := c.Params[param]

@@ -18,7 +18,7 @@ import (
 )
 
 // Problems returns a one-line warning for each mistake in the fencing configuration: invalid parameter values,
-// unknown node names, and topology levels with a missing device.
+// unknown node names, one plug for several nodes, and topology levels with a missing device.
 func Problems(root *etree.Element, now time.Time) []string {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -28,6 +28,7 @@ func Problems(root *etree.Element, now time.Time) []string {
 	var list []string
 	for _, d := range devices {
 		list = append(list, d.problems(c)...)
+		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
 	return append(list, topologyProblems(c, devices)...)
 }
@@ -54,6 +55,27 @@ func (d *Device) problems(c *status.Cluster) []string {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_map", name)...)
 	}
 	return list
+}
+
+// warnSharedPlug returns a warning if the device always switches the same plug, but would be tried for several nodes. It
+// could then switch off the wrong machine and report success.
+func (d *Device) warnSharedPlug(c *status.Cluster, devices []Device) []string {
+	param := fence.Call{Agent: d.Agent, Params: d.Params}.FixedPlug(d.Options)
+	if param == "" {
+		return nil
+	}
+	var targets []string
+	for _, n := range c.Nodes {
+		_, isUsed := findDevices(slices.Concat(Levels(c.Root, devices, n.Name)...), []string{d.ID})
+		if can, _ := d.Targets(n.Name); can && isUsed && !n.IsGuest() {
+			targets = append(targets, n.Name)
+		}
+	}
+	if len(targets) < 2 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: %s is the same for %s and %s, so the device may fence the wrong machine: "+
+		"name one node in pcmk_host_list, or replace %[2]s with pcmk_host_map", d.ID, param, targets[0], targets[1])}
 }
 
 // warnUnknownNode returns a warning if no node has the given name. It returns no warning if the
