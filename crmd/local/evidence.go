@@ -122,7 +122,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		return notInNodelist(n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())
-	if m == byWatchdog && reported == recordRetracted && l.joinedUnconfigured(n.UUID()) {
+	if m == byWatchdog && reported == recordRetracted && l.isWaitingToArm(n.UUID()) {
 		reported = recordUnchanged
 	}
 	evidence := cmp.Or(l.storedRecord(m, n.UUID()), reported)
@@ -141,15 +141,12 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// joinedUnconfigured reports whether a node has neither tried to arm its watchdog nor probed any resource. That is the
-// state of a node that joined while the configuration was empty. The self-fencing record of such a node stays valid
-// although its watchdog is not armed. The record promises only that the node runs no resources without the watchdog.
-func (l *Node) joinedUnconfigured(uuid string) bool {
-	state := l.NodeState(uuid)
-	for range document.All(state, "lrm_resource") {
-		return false
-	}
-	return document.Get(state, fencing.WatchdogNote) == ""
+// isWaitingToArm reports whether a node has not tried to arm its watchdog and runs nothing. That is the state of a node
+// that has not had quorum yet, or that joined while the configuration was empty. The self-fencing record of such a node
+// stays valid although its watchdog is not armed. The record promises only that the node runs no resources without the
+// watchdog.
+func (l *Node) isWaitingToArm(uuid string) bool {
+	return document.Get(l.NodeState(uuid), fencing.WatchdogNote) == "" && !l.Runs(uuid) && !l.IsMigrationTarget(uuid)
 }
 
 // hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources active. It also

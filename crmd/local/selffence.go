@@ -125,14 +125,14 @@ func (l *Node) writeRecord(key recordKey, value string) {
 // whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the
 // node must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check
 // is skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its
-// armed watchdog would reset it; otherwise no-quorum-policy decides. However, with no-quorum-policy=ignore, the node
+// watchdog is or will be armed; otherwise no-quorum-policy decides. However, with no-quorum-policy=ignore, the node
 // must be watching the SBD disks even without quorum. Otherwise it could start every resource, and no poison pill
 // would stop it.
 func (l *Node) whyNotProtected() string {
 	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {
-	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && l.isArmed():
-		return "the watchdog of " + l.name + " would reset it, because it has no quorum"
+	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && !l.watchdog.hasFailed():
+		return l.name + " uses watchdog fencing and has no quorum"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
 		return "the other nodes rely on the watchdog of " + l.name + ", which is not armed"

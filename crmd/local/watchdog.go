@@ -67,6 +67,9 @@ type watchdogReport struct {
 // isBeingFenced reports whether a DC has told this node to stop feeding its watchdog.
 func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
 
+// hasFailed reports whether the watchdog is known to be unusable.
+func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
+
 // A watchdogOrder is a command to stop feeding this node's watchdog. It expires when the fencing has timed out and the
 // watchdog should have fired. A node that is still running then, for example because it had not armed its watchdog yet,
 // would otherwise never return to service.
@@ -129,10 +132,9 @@ func (l *Node) isArmed() bool {
 // node can still be fenced with its old timeout.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
-	failed := w.armed == 0 && w.note != ""
 	changesTimeout := w.armed > 0 && w.armed != timeout && !l.mayHaveDeviceRival()
 	switch {
-	case timeout == 0 || failed || changesTimeout || l.isDetaching():
+	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted
 	case l.isArmed():
 		return resetTime(w.armed, leaseLength(l.Timeouts)).String()
@@ -168,11 +170,14 @@ func (l *Node) watchdogTick() {
 // Disarming needs a valid lease just as feeding does. The options may have been changed without
 // quorum, and the other nodes would not see that change. An idle node that considers itself quorate
 // also needs a valid lease, because an order to start a resource may be in transit.
+//
+// Arming needs a valid lease too. A node that boots without quorum may find a resource that it cannot stop, and would
+// otherwise be reset after every boot.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
 	runs := l.needsWatchdog()
-	unproven := !l.hasValidLease() && (runs || l.isConnected() && l.Quorum.Quorate)
+	unproven := !l.hasValidLease() && (runs || w.armed == 0 || l.isConnected() && l.Quorum.Quorate)
 	switch {
 	case w.isBeingFenced(): // The order has been logged.
 	case unproven:
