@@ -83,6 +83,7 @@ func (k *invocation) restart() error {
 
 // restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
 // previous target-role. It does the same for each member whose own target-role would keep it running.
+// A target-role that already stops a resource belongs to an administrator or to another restart, and is left alone.
 func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id := top.ID
 	k.o.arg = "target-role"
@@ -95,13 +96,16 @@ func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *sta
 		if role, err = k.placeOf(r, "meta_attributes"); err != nil {
 			break
 		}
-		if r != top && !role.keepsRunning() {
+		if role.stops() || r != top && !role.keepsRunning() {
 			continue
 		}
 		changed = append(changed, role)
 		if err = k.runUninterruptibly(func() error { return k.setRole(r, attrs.StoppedForRestart) }); err != nil {
 			break
 		}
+	}
+	if err == nil && len(changed) == 0 {
+		return exit.Errorf(exit.Unsatisfied, "crm_resource: %s is already being stopped or restarted and so cannot be restarted", id)
 	}
 	if err == nil {
 		err = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
@@ -160,11 +164,13 @@ func (k *invocation) setRole(r *status.Resource, role string) error {
 	return k.setParameter()
 }
 
-// keepsRunning reports whether the nvpair exists and holds a target-role other than Stopped.
-func (p pairPlace) keepsRunning() bool {
-	role := document.Get(p.existing, "value")
-	return role != "" && !strings.EqualFold(role, "Stopped")
+// The stops method reports whether the nvpair exists and holds the target-role Stopped.
+func (p pairPlace) stops() bool {
+	return strings.EqualFold(document.Get(p.existing, "value"), "Stopped")
 }
+
+// keepsRunning reports whether the nvpair exists and holds a target-role other than Stopped.
+func (p pairPlace) keepsRunning() bool { return document.Get(p.existing, "value") != "" && !p.stops() }
 
 // restoreRole undoes the restart's write of target-role to the given nvpair. It leaves the nvpair alone if another
 // client has changed its value in the meantime.
