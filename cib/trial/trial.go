@@ -41,6 +41,8 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
+	// The seal does not cover the nvpair that marks a temporary change, so that older releases accept the record.
+	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
 	nameUndo = "passw-unconfirmed-undo"
@@ -95,6 +97,17 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	}
 	document.Add(acls, "acl_role", "id", sealID(set))
 	return next, nil
+}
+
+// BeginTemporary is like [Begin], but for a change that the client means to revert itself, such as the stop in a
+// restart. Nobody has asked for the rollback of such a change, so it must not overwrite a later change.
+// See [IsOvertaken].
+func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
+	next, err := Begin(before, after, now, span)
+	if err == nil {
+		document.Add(record(next), "nvpair", "id", SetID+"-"+nameTemporary, "name", nameTemporary, "value", "true")
+	}
+	return next, err
 }
 
 // Pending returns the unconfirmed commit that a document records. It ignores a record that
@@ -162,6 +175,16 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
 	}
 	return t.guardedPatchset(root, next), lost, nil
+}
+
+// IsOvertaken reports whether the pending commit is a temporary change (see [BeginTemporary]) whose rollback would
+// fail or drop a later change. Such a commit must be ended with [Confirm] instead of [TakeBack].
+func IsOvertaken(root *etree.Element) bool {
+	if field(record(root), nameTemporary) == "" {
+		return false
+	}
+	_, lost, err := TakeBack(root)
+	return err != nil || len(lost) > 0
 }
 
 // guardedPatchset returns a patchset that turns the first document into the second. The CIB refuses it

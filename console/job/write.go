@@ -169,7 +169,11 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 		return conflict
 	}
 	if span > 0 {
-		if next, err = trial.Begin(root, next, time.Now(), span); err != nil {
+		begin := trial.Begin
+		if step.Kind == plan.Borrow {
+			begin = trial.BeginTemporary
+		}
+		if next, err = begin(root, next, time.Now(), span); err != nil {
 			return err
 		}
 		t, _ := trial.Pending(next)

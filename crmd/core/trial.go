@@ -90,6 +90,10 @@ func (c *Core) rollbackPatch() (*etree.Element, error) {
 	if c.trial.restored { // Confirm the commit, because a rollback would alter the restored backup.
 		return trial.Confirm(c.view.Root)
 	}
+	if trial.IsOvertaken(c.view.Root) {
+		c.view.Log(step.Warn, "keeping the temporary change of a move or restart, because its rollback conflicts with a later change")
+		return trial.Confirm(c.view.Root)
+	}
 	diff, lost, err := trial.TakeBack(c.view.Root)
 	if err == nil {
 		c.view.Log(step.Warn, "rolling back a commit that was not confirmed", "later_changes_lost", strings.Join(lost, " "))

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/patch"
+	"github.com/quorate/quorate/cib/trial"
+)
+
+// A client stops a resource for a restart, and dies. The controllers start the resource again at the deadline,
+// unless an administrator has stopped it in the meantime.
+func TestTemporaryStopGivesWayToALaterStop(t *testing.T) {
+	for _, stoppedLater := range []bool{false, true} {
+		c := formedCluster(t, 1503, unfencedConfig())
+		n := c.dc()
+		after := document.Clone(n.root)
+		meta := document.Add(document.ByID(after, "primitive", "r0"), "meta_attributes", "id", "m")
+		document.Add(meta, "nvpair", "id", "m1", "name", "target-role", "value", attrs.StoppedForRestart)
+		next, err := trial.BeginTemporary(n.root, after, c.time().Wall, time.Minute)
+		n.patchFrom(patch.Make(n.root, next), err)
+		c.staysStopped(10 * time.Second)
+		if !stoppedLater {
+			c.waitFor("the rollback", time.Minute, c.allRunning)
+			continue
+		}
+		next = document.Clone(n.root)
+		document.Set(document.ByID(next, "nvpair", "m1"), "value", "Stopped")
+		n.patchFrom(patch.Make(n.root, next), nil)
+		c.staysStopped(2 * time.Minute)
+		if _, pending := trial.Pending(n.root); pending {
+			t.Error("a rollback is still pending")
+		}
+	}
+}
