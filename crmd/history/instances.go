@@ -52,6 +52,13 @@ func (n *Node) ActiveList(except ...string) string {
 	return activelist.Format(list)
 }
 
+// Suspect records that a resource may be active, unless this node has a history of it.
+func (n *Node) Suspect(id string) {
+	if n.resources[id] == nil {
+		n.instances.Suspect(id)
+	}
+}
+
 // copyInstance updates the fields of r that mirror its instance.
 func (n *Node) copyInstance(r *Resource) {
 	i := n.instances[r.ID]
