@@ -95,14 +95,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 		ops, r.Role = nil, RoleStopped
 		r.DanglingMigrations = append(r.DanglingMigrations, n)
 	}
-	var lastFailure *etree.Element
-	onFail := OnFailIgnore
-	for _, op := range ops {
-		c.unpackOp(r, n, op, &lastFailure, &onFail)
-		if success := erasedSuccess(op); success != nil {
-			c.unpackOp(r, n, success, &lastFailure, &onFail)
-		}
-	}
+	onFail := c.unpackOps(r, n, ops)
 	if r.Role > RoleStarted && showsFailedDemotion(ops) {
 		r.Set(DemoteFailed)
 	}
