@@ -51,3 +51,19 @@ func TestUnprobedTargetIsCheckedAfterFailedMigration(t *testing.T) {
 		c.fatalf("r0 runs on %q, and was not stopped on the target", c.runningOn("r0"))
 	}
 }
+
+func TestMigrationToUnprobedTargetSurvivesConfigurationChange(t *testing.T) {
+	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
+	c.setClusterOption("enable-startup-probes", "false")
+	c.modify("resources", `<primitive id="r0"><meta_attributes id="m">`+
+		`<nvpair id="m1" name="allow-migrate" value="true"/></meta_attributes></primitive>`)
+	c.startRefresh("r0")
+	c.runFor(5 * time.Second)
+	c.slow["r0 migrate_to"], c.slow["r0 migrate_from"] = 3*time.Second, 3*time.Second
+	c.placeR0("node2")
+	c.awaitAgent(c.nodes[0], "r0", "migrate_to", time.Second)
+	c.runFor(time.Second)
+	c.setClusterOption("batch-limit", "20")
+	c.awaitAgent(c.nodes[1], "r0", "migrate_from", 5*time.Second)
+	c.wantR0On("node2")
+}

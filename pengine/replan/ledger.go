@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/opdigest"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -139,18 +140,22 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 			a.addPendingEntry(cib)
 		} else {
 			a.restoreHistoryEntry(cib)
+			a.hideArrival(cib)
 		}
 	}
 	return cib
 }
 
 // copyForEditing returns a copy of the CIB in which the histories of running actions can be
-// modified. It clones the node_state of each node that has a running action, and shares the other
+// modified. It clones the node_state of each node that takes part in a running action, and shares the other
 // nodes and sections with the original.
 func copyForEditing(cib *etree.Element, running []*trackedAction) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
 		busy[a.src.OnNode] = true
+		if a.src.Operation == "migrate_to" {
+			busy[a.migrationTarget()] = true
+		}
 	}
 	root := shallowCopy(cib)
 	for i, t := range root.Child {
@@ -189,6 +194,22 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 		h.Parent().RemoveChild(h)
 	}
 }
+
+// hideArrival hides the other trace of a running migrate_to: its target lists the resource as possibly active. The
+// scheduler would otherwise probe the target first, and the new plan could not continue the migration. A plan that
+// abandons the migration waits for its result, and the next plan sees the list again.
+func (a *trackedAction) hideArrival(cib *etree.Element) {
+	if a.src.Operation != "migrate_to" {
+		return
+	}
+	lrm := document.Child(document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.migrationTarget()), "lrm")
+	list := activelist.Parse(document.Get(lrm, activelist.Attr))
+	if at := slices.Index(list, activelist.Entry{ID: a.src.Primitive.ID}); at >= 0 {
+		document.Set(lrm, activelist.Attr, activelist.Format(slices.Delete(list, at, at+1)))
+	}
+}
+
+func (a *trackedAction) migrationTarget() string { return a.src.Attr("CRM_meta_migrate_target") }
 
 // addPendingEntry makes a running start appear as pending in the operation history. It does nothing
 // if the node has already written the pending entry.
