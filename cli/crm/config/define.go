@@ -79,6 +79,9 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 		e.RemoveChildAt(at)
 		e.InsertChildAt(at, members[i])
 		ids = append(ids, document.ID(m))
+		if old == nil && m.Tag == "group" {
+			c.mergeMembersInSets(m)
+		}
 	}
 	if old == nil && len(ids) > 0 {
 		c.transferConstraints(ids, o.ID)

@@ -45,6 +45,31 @@ func (c *Config) transferConstraints(from []string, to string) {
 	}
 }
 
+// mergeMembersInSets replaces the members of a group with the group itself in each constraint that lists them next
+// to each other in one resource set. Call it when the group is cloned, because a constraint cannot name the
+// members of a cloned group.
+func (c *Config) mergeMembersInSets(group *etree.Element) {
+	isOutside := func(ref *etree.Element) bool {
+		return document.ChildWith(group, "primitive", "id", document.ID(ref)) == nil
+	}
+	for _, con := range c.section("constraints", false).ChildElements() {
+		refs := slices.DeleteFunc(slices.Collect(document.All(con, "resource_ref")), isOutside)
+		if len(refs) == 0 {
+			continue
+		}
+		set := refs[0].Parent()
+		rest := set.ChildElements()[slices.Index(set.ChildElements(), refs[0]):]
+		if len(rest) < len(refs) || !slices.Equal(rest[:len(refs)], refs) {
+			continue
+		}
+		document.Set(refs[0], "id", document.ID(group))
+		for _, ref := range refs[1:] {
+			set.RemoveChild(ref)
+		}
+		c.simplifyConstraint(con)
+	}
+}
+
 // resourcesNeeded returns the number of resources that a constraint names in its simple form.
 func resourcesNeeded(con *etree.Element) (n int) {
 	for _, a := range resourceAttributes {
