@@ -133,7 +133,8 @@ type Publish struct {
 type Persist struct {
 	Index uint64
 	Root  *etree.Element
-	// Mark is stored atomically with Root, and returned in [Config.Mark] at the next start.
+	// Mark is the replication metadata. It is stored atomically with Root, and returned in [Config.Mark] at the
+	// next start.
 	Mark Mark
 }
 

@@ -17,7 +17,7 @@ func (c *Core) deliver(ev *Deliver) {
 	from, body := ev.From, ev.Body
 	if ev.Transitional {
 		c.leaveTerm()
-		c.noteAttrNames(c.had.separations + 1) // the departed members still have the attributes as they are now
+		c.noteAttrNames(c.had.separations + 1) // the departed members keep a copy of this node's current attributes
 	}
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
 		return // ignore messages while outside a group or excluded, and messages from excluded members

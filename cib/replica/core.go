@@ -31,8 +31,9 @@ type Core struct {
 	grants  grants
 	doubts  doubts
 	record  record
-	// The section field identifies the status section. Each process starts with a new, empty section, and
-	// a synchronization gives all members the identity of the chosen one. Older releases have none.
+	// The section field is the unique ID of the status section. Each process starts with an empty section and a
+	// new ID. A synchronization gives all members the ID of the section that it chooses. Older releases have no
+	// such ID.
 	section        string
 	sectionHadTerm bool // see [statement.SectionHadTerm]
 
@@ -78,8 +79,8 @@ type membership struct {
 	presentVoters []messaging.NodeID
 	auth          quorumState
 	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
-	// The hadQuorum flag is set if this member's writes have quorum. While that is unknown, the flag keeps
-	// its last value.
+	// The hadQuorum flag is set if this member's writes have quorum. While the quorum state is unknown, the flag
+	// keeps its last value.
 	hadQuorum  bool
 	fresh      freshness
 	lostQuorum bool // see [statement.LostQuorum]
@@ -117,11 +118,11 @@ type storage struct {
 	diskFailed bool   // the latest Stored reported an error
 	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
 	overdue    uint64 // index of the latest Persist that timed out
-	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once the group has been told
+	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once success is reported
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
-	savedSection  []byte       // that snapshot's status section; kept even if the snapshot is too old to resume from
-	savedFrom     string       // the identity of that section
+	savedSection  []byte       // the snapshot's status section; kept even if a ring change prevents resuming
+	savedFrom     string       // the unique ID of savedSection
 	savedNames    []string     // see savedStatus.Had
 	former        formerGrants
 	changes       uint64
@@ -270,8 +271,8 @@ func (c *Core) giveUp(id uint64) {
 	c.act(&Answer{ID: id, Err: Unsent("", c.mode == ModeAlone)})
 }
 
-// Unsent returns the error for a write that timed out before it was sent. Pass true for the second
-// argument if the replica is not in a group.
+// Unsent returns the error for a write that timed out before it was sent. The argument alone is true if the
+// replica is not in a group.
 func Unsent(op cib.Op, alone bool) error {
 	msg := "Timer expired while earlier requests were being processed: the change was not made"
 	if alone {

@@ -13,22 +13,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A quorum device can vote first for one partition and then for another that has no node in common with
-// it. The second partition then has quorum, but no merge has told it which tickets the first one revoked.
-// This file drops the grants of such a partition.
+// A quorum device can vote first for one partition, and later for a second partition that has no node in common
+// with the first. The second partition then has quorum, but does not know which tickets the first partition
+// revoked. The code in this file drops the ticket grants of the second partition.
 
-// A continuity records whether a quorum device may have voted for a partition that does not share this
-// replica's status section.
+// A continuity records whether this replica's status section may have missed a ticket revocation because a quorum
+// device voted for another partition.
 type continuity uint8
 
 const (
-	// interrupted means that it may have. A replica starts in this state, and returns to it when it drops out
-	// of its group, or has neither quorum nor the device's vote.
+	// interrupted means that the status section may have missed a revocation. A replica starts in this state, and
+	// returns to it when it drops out of its group, or has neither quorum nor the device's vote.
 	interrupted continuity = iota
-	// inherited means that this node has no quorum yet, but has the section of a member that kept it. A node that
-	// has just booted is in this state until it has reached the device.
+	// inherited means that this node has no quorum yet, but has received the status section from a member that
+	// kept quorum. A node that has just booted is in this state until it has connected to the quorum device.
 	inherited
-	// continuous means that the section has missed no revocation.
+	// continuous means that the status section has missed no revocation.
 	continuous
 )
 
@@ -47,17 +47,18 @@ func needsDevice(view messaging.QuorumView) bool {
 	return view.Quorate && slices.Contains(view.Flags, "Qdevice") && memberVotes(view) < view.Quorum
 }
 
-// replicasNeedDevice reports whether the group counts as a majority although its own votes would not give quorum
-// without the device. With the algorithm lms, a node that has no replica may then be the only one that knows of a
-// revocation, even if the ring needs no device.
+// replicasNeedDevice reports whether the replicas in the group count as a majority, but their nodes have too few
+// votes for quorum without the quorum device. This matters with the device's lms (last man standing) algorithm,
+// even if the ring has quorum without the device. A node whose replica is not running may be the only node that
+// knows of a ticket revocation.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
 	return needsDevice(view) && c.standingIn(c.ring) == standingMajority
 }
 
-// setContinuity changes the state. It saves a snapshot if a grant depends on the state, so that a restart
-// does not forget an interruption.
+// setContinuity sets c.continuity. If the value changes while any ticket is granted, setContinuity saves a
+// snapshot, so that a restarted daemon still knows whether it may have missed a revocation.
 func (c *Core) setContinuity(next continuity) {
 	if next == inherited && c.ring != nil && c.ring.Quorate && c.ring.Seq >= c.ringID.Seq {
 		next = continuous
@@ -80,16 +81,17 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited is called when the member that supplied the status section may have left or lost quorum.
+// dropInherited changes c.continuity from inherited to interrupted. It is called when the member that supplied the
+// status section may have left or lost quorum.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
 
-// adoptContinuity sets the state for the status section that a synchronization chose. The section is
-// current if any of the members that had it has kept quorum. Older releases do not report that, so their
-// sections are trusted.
+// adoptContinuity updates c.continuity after a synchronization has chosen the status section of the member source.
+// That section has missed no revocation if any member that already had the section has kept quorum. Older releases
+// do not report whether they kept quorum, so their status sections are trusted.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -104,10 +106,12 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	}
 }
 
-// checkContinuity handles a member's ring report. If the member has regained quorum through the device,
-// all members drop their grants at this position in the message order. That happens before any of them
-// tells a controller that the CIB is current. Replicas that have quorum without the device overlap
-// every earlier quorum, so the merge has already ended the revoked grants.
+// checkContinuity handles a member's ring report. If the member has regained quorum through the quorum device, all
+// members drop their ticket grants at this position in the message order. They do so before any of them tells a
+// controller that the CIB is up to date.
+//
+// No grants are dropped if the replicas have quorum without the device. Such a group shares a node with every
+// earlier partition that had quorum, so the merge has already applied all revocations.
 func (c *Core) checkContinuity(report *ringReport) {
 	switch own := c.ring; {
 	case report.Interrupted && report.NeedsDevice:
@@ -120,7 +124,8 @@ func (c *Core) checkContinuity(report *ringReport) {
 	}
 }
 
-// dropGrants makes the state of every granted ticket unknown. It records no revocation (see [doubts]).
+// dropGrants makes the state of every granted ticket unknown. It does not record the tickets as revoked, because
+// another partition may still hold them (see [doubts]).
 func (c *Core) dropGrants() {
 	if len(c.grants) == 0 {
 		return

@@ -43,7 +43,8 @@ func newDeviceCluster(t *testing.T, size uint32) *simCluster {
 	return w
 }
 
-// revokeAloneAndCrash cuts node 1 off with the device's vote. The node acknowledges a revocation and loses power.
+// revokeAloneAndCrash isolates node 1 and gives it the quorum device's vote. Node 1 then acknowledges a ticket
+// revocation and loses power.
 func (w *simCluster) revokeAloneAndCrash() {
 	first := w.nodes[0]
 	w.tieBreaker = func(p int) bool { return p == 1 }
@@ -100,7 +101,8 @@ func TestGrantIsDroppedWhenDeviceRestoresQuorum(t *testing.T) {
 	}
 }
 
-func TestGrantIsKeptIfDeviceCannotHaveVotedElsewhere(t *testing.T) {
+// A ticket stays granted if the quorum device cannot have voted for another partition.
+func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor *node){
 		"the other nodes fail": func(*simCluster, *node) {},
 		"the device was away before they failed": func(w *simCluster, _ *node) {
@@ -138,8 +140,9 @@ func TestGrantIsKeptIfDeviceCannotHaveVotedElsewhere(t *testing.T) {
 	}
 }
 
-// Node 2 boots and joins node 1, which has kept the device's vote. Node 2 has no quorum until it reaches the device.
-func TestJoiningNodeKeepsGrantWhileItsPeerHasQuorum(t *testing.T) {
+// Node 2 boots and joins node 1, which has kept the device's vote. Node 2 has no quorum until it connects to the
+// quorum device.
+func TestJoiningNodeKeepsTicketOfQuoratePeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster, first *node)
 		dropped bool

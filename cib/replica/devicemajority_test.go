@@ -5,10 +5,10 @@ package replica
 
 import "testing"
 
-// With the algorithm lms, one node can acknowledge a revocation. The node reboots and joins the ring before its cibd
-// starts. The ring then has quorum without the device, and the other replicas are a majority, but no merge has told
-// them of the revocation.
-func TestTicketIsDroppedIfNodeWithoutCIBRestoresQuorum(t *testing.T) {
+// With the quorum device's lms (last man standing) algorithm, a single node can acknowledge a ticket revocation.
+// Node 1 does so, reboots, and joins the ring before its cibd starts. The ring then has quorum without the device,
+// and the other replicas are a majority. They do not know of the revocation, so they must drop the ticket.
+func TestLastManStandingRebootDropsTicket(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.revokeAloneAndCrash()
 	w.part[1], w.tieBreaker = 0, func(int) bool { return true }
@@ -21,8 +21,9 @@ func TestTicketIsDroppedIfNodeWithoutCIBRestoresQuorum(t *testing.T) {
 	}
 }
 
-// Node 1 reboots while the others keep quorum, so they cannot have missed a revocation.
-func TestTicketIsKeptIfNodeWithoutCIBJoinsQuorateRing(t *testing.T) {
+// Node 1 reboots while the others keep quorum, so they cannot have missed a ticket revocation. They must keep the
+// ticket when node 1 joins the ring before its cibd starts.
+func TestTicketSurvivesRebootOfOneNode(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.crash(w.nodes[0])
 	w.drain()

@@ -16,18 +16,17 @@
 // disks. An echo is a small cumulative acknowledgement. Normally only the members that follow the origin in
 // the member list send one.
 //
-// When the group shrinks, the remaining members have received the same messages (virtual
-// synchrony). If at least half of the group remains, the members give the unacknowledged writes a
-// new [stamp] and store them again. Otherwise those writes fail with an error that says they may be
-// lost.
+// When the group shrinks, the remaining members have received the same messages (virtual synchrony). If at least
+// half of the group remains, the members give the unacknowledged writes a new [stamp] (a write number, see below)
+// and store them again. Otherwise those writes fail with an error that says they may be lost.
 //
 // # Synchronization
 //
-// When members join, the group synchronizes ([ModeMeeting]). Each member sends a statement with the
-// version, digest and record of its document, and the name of its previous group. From these statements
-// every member computes the same choice, by admin_epoch, identity, term and version (see
-// docs/design/cib.md). The status section comes from a running group, because a daemon that has just
-// started knows nothing about the current state of the cluster.
+// When members join, the group synchronizes ([ModeMeeting]). Each member sends a statement, which describes its
+// document: the version, the digest, the replication metadata ([record]), and the name of the member's previous
+// group. From these statements, every member chooses the same document. It compares admin_epoch, document
+// identity, term and version (see docs/design/cib.md). The status section comes from a running group, because a
+// daemon that has just started knows nothing about the current state of the cluster.
 //
 // The group chooses one member to send the configuration and one to send the status section. Writes
 // are held until the transfer is complete. If the group changes before then, the synchronization
@@ -37,6 +36,13 @@
 // An unresponsive member does not block the others. After a timeout, the members that shared an
 // earlier group with it tell the new group to synchronize without it. Likewise, if a write stalls,
 // its sender asks all members to acknowledge it instead of only the usual few.
+//
+// # Terms and stamps
+//
+// A [term] numbers a period in which one group of replicas had quorum, much like a term in Raft. A group with a
+// majority of the replicas starts a major term. A group with quorum but no majority, as with two_node, starts a
+// minor term. A [stamp] numbers a configuration write within its term. When partitions merge, the terms and stamps
+// show which document has the acknowledged writes.
 //
 // # Protocol versions
 //

@@ -18,8 +18,8 @@ func (w *simCluster) drainRunning() {
 	}
 }
 
-// mergeWhileHung merges all partitions while one replica hangs. Another replica, the witness, tells the group to
-// continue without the hung one.
+// mergeWhileHung merges all partitions while one replica hangs. The replica that is passed as witness tells the
+// group to continue without the hung replica.
 func (w *simCluster) mergeWhileHung(hung, witness *node) {
 	w.t.Helper()
 	hung.paused = true

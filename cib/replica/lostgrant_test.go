@@ -55,10 +55,10 @@ func newPairWithTicket(t *testing.T) *simCluster {
 	return w
 }
 
-// In a two_node cluster, node 2 loses power, and the cibd of node 1 restarts before the ring notices.
-// For all that node 1 knows, the cluster has split and node 2 has revoked the ticket. Node 1 therefore
-// drops the ticket and logs the reason.
-func TestDroppedTicketIsLoggedIfPeerFailsDuringRestart(t *testing.T) {
+// In a two_node cluster, node 2 loses power, and the cibd of node 1 restarts before the ring notices. Node 1
+// cannot rule out that the cluster has split and node 2 has revoked the ticket. Node 1 therefore drops the ticket
+// and logs the reason.
+func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 	withControl(t, "the ring changes during the restart", func(t *testing.T, during bool) {
 		w := newPairWithTicket(t)
 		survivor, lost := w.nodes[0], w.nodes[1]
@@ -79,7 +79,7 @@ func TestDroppedTicketIsLoggedIfPeerFailsDuringRestart(t *testing.T) {
 // Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot, but restarts
 // more than ten seconds after node 1. In the meantime, node 1 reports the ticket as not granted, so an
 // administrator may grant it to another site. The snapshot of node 2 must not restore the grant.
-func TestDroppedTicketIsLoggedIfReplicasRestartFarApart(t *testing.T) {
+func TestWidelySpacedRestartsDropTicket(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
 		first, second := w.nodes[0], w.nodes[1]
@@ -147,8 +147,9 @@ func TestDroppedTicketIsLoggedIfSnapshotIsTooOld(t *testing.T) {
 	wantDropped(t, n, true, oldSnapshot)
 }
 
-// Each side of a two_node split is granted a different ticket. Only one status section survives.
-func TestDroppedTicketIsLoggedIfMergeDiscardsItsStatusSection(t *testing.T) {
+// Each side of a two_node split is granted a different ticket. The merge keeps only one status section. The loss
+// of the other side's ticket must be logged.
+func TestMergeLogsDroppedTicket(t *testing.T) {
 	w := newRunningCluster(t, 2, nil)
 	w.quiet = true
 	w.tieBreaker = func(int) bool { return true }

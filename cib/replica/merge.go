@@ -110,8 +110,8 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// Other replicas have continued without this section, so mark it as a separate branch that was not in use
-		// during their term.
+		// The chosen status section has missed a term that other replicas established. Give the section a new ID,
+		// so that it is not mistaken for the section that those replicas used (see [branchOf]).
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }

@@ -116,15 +116,15 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group still has quorum, and made its latest write with quorum but
-	// without a majority. The flag breaks a tie after a two-node cluster has split, when both sides may
-	// have used the same term. The merge prefers the side with the flag, because that side was not fenced.
+	// Survivor is set if the member's group still has quorum, and made its latest write with quorum but without a
+	// majority. The flag breaks a tie after a two-node cluster has split, because both sides may have used the
+	// same term. The merge prefers the side that has the flag set, because that side was not fenced.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
 	LostQuorum bool `codec:"lq,omitempty"`
-	// Continuous is set if no quorum device can have voted for a partition without the member's status
-	// section; see [continuity].
+	// Continuous is set if the member's status section cannot have missed a ticket revocation in another partition
+	// that had the quorum device's vote; see [continuity].
 	Continuous bool `codec:"ct,omitempty"`
 	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
 	HoldsTicket bool `codec:"ht,omitempty"`
@@ -137,7 +137,7 @@ type statement struct {
 	// members that adopt the section adopt the ID too.
 	Section string `codec:"sc,omitempty"`
 	// SectionHadTerm is set if a group has established a [term] while it was using the member's status section. A
-	// merge clears the flag if the section is older than the term in the merged record.
+	// merge clears the flag if another member has established a later term without that section.
 	SectionHadTerm bool `codec:"st,omitempty"`
 }
 

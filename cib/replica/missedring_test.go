@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// missMajority pauses node 1 while nodes 2 and 3 acknowledge a write. Those two nodes then lose power.
-// The one passed as voter rejoins the ring of node 1, without starting its replica. The results are the
-// two events that node 1 has yet to receive. The first is nil if node 1 was alone in its group.
+// missMajority pauses node 1 while nodes 2 and 3 acknowledge a write. Those two nodes then lose power. The node
+// passed as voter rejoins the ring of node 1, without starting its replica. missMajority returns the membership
+// event and the quorum event that node 1 has yet to receive. The membership event is nil if node 1 was alone in
+// its process group.
 func (w *simCluster) missMajority(voter *node) (change, quorum Event) {
 	paused := w.nodes[0]
 	group := w.members(0)
@@ -42,7 +43,7 @@ func (w *simCluster) missMajority(voter *node) (change, quorum Event) {
 	return change, &Quorum{View: w.quorumView(0)}
 }
 
-// claimsToBeCurrent sends the request by which a controller checks its CIB in the present ring.
+// claimsToBeCurrent reports whether a replica tells its controller that the CIB is up to date in the current ring.
 func (w *simCluster) claimsToBeCurrent(n *node) bool {
 	w.drain()
 	id := fmt.Sprint("sync", n.next)
@@ -52,7 +53,9 @@ func (w *simCluster) claimsToBeCurrent(n *node) bool {
 	return w.acked[id]
 }
 
-func TestReplicaThatMissedMajorityDoesNotClaimToBeCurrent(t *testing.T) {
+// Node 1 is paused while a majority acknowledges a write. After it resumes, it must not tell its controller
+// that its CIB is up to date until it has synchronized with a majority.
+func TestPausedReplicaDoesNotClaimToBeUpToDate(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, paused, second, third *node){
 		"the quorum view is late": func(w *simCluster, paused, second, _ *node) {
 			change, _ := w.missMajority(second)
@@ -108,7 +111,7 @@ func TestReplicaThatMissedMajorityDoesNotClaimToBeCurrent(t *testing.T) {
 
 // When a node boots, the ring's sequence number jumps, as if a ring had been missed. In later rings,
 // that old jump must not make the replica treat its own document as outdated.
-func TestOldRingNumberJumpDoesNotOutdateReplica(t *testing.T) {
+func TestEarlierJumpInRingNumberIsIgnored(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	w.crash(w.nodes[1])

@@ -52,7 +52,7 @@ func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 // Node 1 is down while the majority is granted a ticket. A client then revokes the ticket on node 1. If
 // that revocation is acknowledged, before or after the merge, the merged document must not have the
 // grant.
-func TestRevocationAcknowledgedByOutdatedNodeEndsTicketGrant(t *testing.T) {
+func TestOutdatedNodeCanRevokeTicket(t *testing.T) {
 	withControl(t, "minor term", func(t *testing.T, minor bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true

@@ -65,9 +65,9 @@ func TestOutdatedNodeLosesMergeAgainstOlderRelease(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The last node of the older release leaves, and the others acknowledge one write. The node is then upgraded, and
-// accepts more writes than that without quorum.
-func TestFirstWriteAfterOlderReleaseLeavesSurvivesMerge(t *testing.T) {
+// The last node that runs the older release is isolated, and the other nodes acknowledge one write. The isolated
+// node is then upgraded, and accepts three writes without quorum. The majority's write must survive the merge.
+func TestWriteSurvivesUpgradeOfIsolatedNode(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true
 	first, last := w.nodes[0], w.nodes[2]
@@ -86,8 +86,9 @@ func TestFirstWriteAfterOlderReleaseLeavesSurvivesMerge(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// One node is off while the other is downgraded, acknowledges a write with the device's vote, and is upgraded again.
-// The outdated node starts first and gets the vote, but accepts no writes. The acknowledged write must survive.
+// Node 1 is powered off. Node 2 is downgraded, acknowledges a write with the quorum device's vote, and crashes.
+// Node 1, now outdated, starts first and gets the device's vote, but receives no writes. Node 2 then returns,
+// upgraded again. The acknowledged write must survive.
 func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)

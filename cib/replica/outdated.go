@@ -33,16 +33,16 @@ type freshness struct {
 	// The first case alone would not be enough, because a slow reader may never see the quorum view that
 	// reports the loss.
 	upToDate bool
-	// The hadAllWrites flag is set once the replica's group is entitled to a term. It is cleared when the
-	// replica loses quorum or drops out of the group, and by [Core.checkCompanions]. Recovery from failures
-	// depends on this flag. Unlike upToDate, it therefore does not wait for any disk, and normally stays
-	// set when another member leaves.
+	// The hadAllWrites flag is a less strict form of upToDate. It is set as soon as the replica's group may
+	// propose a term. It is cleared when the replica loses quorum or drops out of the group, and by
+	// [Core.checkCompanions]. The controller cannot recover resources until this flag is set. The flag therefore
+	// does not wait for any disk, and normally stays set when another member leaves.
 	hadAllWrites bool
 	// The companions field lists the nodes that were in the ring when [Core.checkCompanions] last ran,
 	// minus those that are known to have left since.
 	companions []messaging.NodeID
 	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
-	afterGap   bool   // there may have been another ring between that ring and this node's previous one
+	afterGap   bool   // this node may have missed a ring just before the ring checkedIn
 	waited     int    // ticks for which a write has waited for the other replicas
 }
 
@@ -92,7 +92,7 @@ func (c *Core) noteNodesDown(left []messaging.MemberChange) {
 		if l.Reason == messaging.ReasonNodeDown {
 			c.fresh.upToDate = false
 			c.fresh.companions = slices.DeleteFunc(c.fresh.companions, func(n messaging.NodeID) bool { return n == l.Member.Node })
-			c.doubtCompanions() // the quorum view may have come first and counted the member
+			c.doubtCompanions() // the new quorum view may have been handled while the member was still listed
 		}
 	}
 	c.checkCompanions()
@@ -126,9 +126,9 @@ func (c *Core) checkOutdatedTimeout() {
 	c.answerCompletedWrites()
 }
 
-// checkSync refuses a HeldOnly cib_sync request if the document may lack acknowledged writes. An
-// ordinary cib_sync waits for the missing replicas instead. A HeldOnly one cannot, because it would
-// block the controller's other writes. Only the replica that sent the request calls checkSync.
+// checkSync refuses a HeldOnly cib_sync request if the document may lack acknowledged writes. An ordinary cib_sync
+// request waits for the missing replicas instead. A HeldOnly request must not wait, because that would block the
+// controller's other writes. Only the replica that sent the request calls checkSync.
 func (c *Core) checkSync(m *message) error {
 	if m.Kind != kindWrite || m.Req.Op != cib.OpSync || !m.Req.HeldOnly || !c.watchesRing || !c.hasTerms() {
 		return nil

@@ -36,10 +36,10 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom identifies the status section that the snapshot was taken from. If the merge chooses a different
-	// section, that section counts as lacking the node's attributes, even if it has other data for the node. If the
-	// chosen section is outdated (see [Core.overridesSection]), the values in the State field replace the section's
-	// values.
+	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses a different
+	// section, the attributes in State are added to the chosen section, even if that section already has other
+	// data for the node. If the chosen section is also outdated (see [Core.overridesSection]), the values in State
+	// replace its values.
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -59,8 +59,8 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 // serial number.
 type attrHistory struct {
 	separations uint64
-	names       map[string]uint64           // by attribute: the last separation at which this node had it
-	together    map[messaging.NodeID]uint64 // by node: the last separation before which it was in the group
+	names       map[string]uint64           // by attribute name: the last separation at which this node had it
+	together    map[messaging.NodeID]uint64 // by node: the last separation that found that node still in the group
 }
 
 // noteSeparation records the names of this node's current attributes. It is called when this
@@ -95,9 +95,9 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had at any time since it lost
-// contact with the joining members. Any other attribute that those members have for this node was set
-// by them, not deleted by this node.
+// hadAttrs returns the sorted names of the attributes that this node has had at any time since it lost contact
+// with the joining members. If those members have any other attribute for this node, they set it during the
+// separation. This node has not deleted such an attribute, so the merge keeps it.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -194,14 +194,14 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf returns a new identity for a status section that a merge has chosen although the section missed a [term].
-// The new identity is needed because both sides of a split keep the old one. A replica from the other side that
-// restarts would otherwise assume that the chosen section contains everything in the replica's snapshot.
+// branchOf returns a new ID for a status section that has missed a [term] but is chosen in a merge. After a split,
+// the status sections of both sides have the same ID. Without a new ID, a restarting replica from the other side
+// would assume that the chosen section already contains everything in its snapshot.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
 
-// trunkOf returns the identity that a status section had when it was created; see [branchOf].
+// trunkOf returns the ID that a status section had when it was created; see [branchOf].
 func trunkOf(section string) string {
 	trunk, _, _ := strings.Cut(section, "+")
 	return trunk
@@ -243,10 +243,10 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// overridesSection reports whether a member's saved attributes take precedence over those in the status section that
-// the merge chose. The argument saved identifies the section that they were saved from. They take precedence if the
-// two sections are different branches of one section (see [branchOf]), or if the cluster once used the chosen section
-// and then continued without it.
+// overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status
+// section that the merge chose. The argument saved is the ID of the snapshot's status section. The snapshot takes
+// precedence in two cases. In the first, the two sections have the same origin but have diverged (see [branchOf]).
+// In the second, the cluster once used the chosen section, but later established a term without it.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -279,8 +279,8 @@ func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	return true
 }
 
-// dropKnownAttrs removes from a saved node_state element the attributes that the present element has,
-// because the present values are newer.
+// dropKnownAttrs removes from a snapshot's node_state element (saved) the attributes that the current node_state
+// element (present) also has. The current values are newer than the snapshot's.
 func dropKnownAttrs(saved, present *etree.Element) {
 	for nv := range document.All(document.Child(present, "transient_attributes"), "nvpair") {
 		for set := range document.Children(document.Child(saved, "transient_attributes"), "") {

@@ -62,9 +62,9 @@ func (s statements) rank(members []messaging.MemberID) choice {
 //
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
-//   - Most of its voters (see record.Voter) are present, or m's group has quorum and a write that no majority
-//     has shared. Quorum alone is not enough, because a quorum device also votes for an outdated node. The
-//     other node may then have been downgraded after it received all of m's writes.
+//   - Most of its voters (see record.Voter) are present, or m's group has quorum and made its latest write
+//     without a majority. Quorum alone is not enough, because a quorum device may vote for an outdated m.
+//     The other node may have received all of m's writes before it was downgraded.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -118,9 +118,10 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// In a two-node cluster, prefer a document with weak writes (see [stamp]) to one with more writes in
-	// the same term. Those extra writes were never acknowledged: both nodes would have had to apply them,
-	// and a node makes weak writes only while it still has everything that it applied.
+	// In a two-node cluster, prefer a document with weak writes (writes made while the other node ran no replica;
+	// see [stamp]), even if the other document has more writes in the same term. Those extra writes were never
+	// acknowledged. An acknowledged write is applied on both nodes, and a node makes weak writes only if it has
+	// lost none of the writes that it applied.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]

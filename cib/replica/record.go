@@ -55,7 +55,8 @@ type stamp struct {
 // a majority of the replicas. A later majority may lack such a write.
 func (s stamp) withoutMajority() bool { return s.Term.Minor > 0 || s.Weak > 0 }
 
-// A segment counts the configuration changes that one group made to the document.
+// A segment is one entry in a document's history. It holds the name of a group of replicas and the number of
+// configuration changes that the group made.
 type segment struct {
 	Group string `codec:"g" json:"group"`
 	Count uint64 `codec:"n" json:"count"`
@@ -72,8 +73,9 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write gets
-	// no [stamp], because it must not outrank an absent replica's acknowledged weak writes.
+	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write gets no
+	// [stamp]. With a stamp, the document could win a merge against an absent replica that has acknowledged writes
+	// outside any term (see stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
@@ -144,9 +146,9 @@ func parseMark(m Mark) record {
 	return r
 }
 
-// Doubted returns the mark for a document that was recovered from a backup file. Such a
-// replica may have lost writes and election terms that it had stored. The returned mark
-// therefore no longer counts the replica as a voter.
+// Doubted returns a copy of m to use for a document that was recovered from a backup file. Such a replica may have
+// lost writes and election terms that it had stored. The returned mark therefore no longer counts the replica as a
+// voter.
 func (m Mark) Doubted() Mark {
 	r := parseMark(m)
 	r.Voter = false
@@ -185,8 +187,8 @@ func (r *record) countChange(group string) {
 	r.Last.Count++
 }
 
-// The contains method reports whether the document is known to include all the changes that the segment
-// counts.
+// The contains method reports whether the document is known to include all the configuration changes that the
+// history entry s counts.
 func (r *record) contains(s segment) bool {
 	covers := func(own segment) bool { return own.Group == s.Group && own.Count >= s.Count }
 	return s.Count == 0 || covers(r.Last) || slices.ContainsFunc(r.Past, covers)

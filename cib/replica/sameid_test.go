@@ -36,8 +36,8 @@ func TestAttributesWithSameDefaultIDKeepSeparateValues(t *testing.T) {
 	}
 }
 
-// An older release overwrites the first attribute. While it is in the group, all replicas must do the
-// same, or their documents would differ.
+// If two attributes have the same default ID, an older release overwrites one with the other. While such a release
+// is in the group, all replicas must do the same, or their documents would differ.
 func TestDefaultIDIsReusedInMixedReleaseCluster(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

@@ -110,7 +110,7 @@ func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...pro
 
 var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
 
-func TestAcknowledgedWritesSurviveMinorityOfNodesCrashing(t *testing.T) {
+func TestAcknowledgedWritesSurviveMinorityCrashes(t *testing.T) {
 	acked := 0
 	for seed := range seedCount() {
 		acked += len(simulate(t, seed, 3+2*int(seed%2), false).acked)

@@ -28,8 +28,8 @@ func (w *simCluster) receiveLateView(n *node) {
 	}
 }
 
-// stallRing makes each node of a partition lose quorum and regain it in the same ring, as when a stall
-// outlasts quorum.lease.
+// stallRing makes each node of a partition lose quorum and regain it in the same ring, as happens when the ring
+// stalls for longer than quorum.lease.
 func (w *simCluster) stallRing(part int) {
 	view := w.quorumView(part)
 	lost := view
@@ -81,7 +81,7 @@ func (w *simCluster) loseMessages(before map[messaging.NodeID][]messaging.Member
 	}
 }
 
-// trailingMessages returns the number of messages at the end of the node's inbox.
+// trailingMessages returns the number of consecutive messages at the end of the node's inbox.
 func (n *node) trailingMessages() int {
 	for i, ev := range slices.Backward(n.inbox) {
 		if _, isMessage := ev.(*Deliver); !isMessage {

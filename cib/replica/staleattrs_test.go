@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 3 is cut off with a status section that has attributes of node 1. Node 1 reboots and gets new ones.
-// The partitions merge while the other cibd processes restart, so the outdated section is chosen. If it
-// kept the earlier boot's ID, the DC would erase the current attributes, and stop or demote resources.
+// Node 3 is isolated, and its status section has attributes of node 1. Node 1 reboots and gets new attributes. The
+// partitions merge while the cibd processes of nodes 1 and 2 restart, so the merge chooses the outdated section of
+// node 3. That section must not keep the old boot ID of node 1. Otherwise the DC would erase the current
+// attributes of node 1, and stop or demote resources.
 func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	for _, tc := range []struct{ newSection, late bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
@@ -60,8 +61,9 @@ func TestMergeKeepsAttributesOfNodeThatRebootedDuringSplit(t *testing.T) {
 	wantAttrs(t, holder, map[string]string{"#boot-id": "second", "pingd": "1000"})
 }
 
-// The majority loses its status section during a split, and node 1 then changes an attribute. The value in
-// the isolated node's outdated section is older than that in the snapshot of node 1.
+// The majority loses its status section during a split, and node 1 then changes an attribute. The value in the
+// isolated node's outdated section is older than the value in the snapshot of node 1, so the snapshot must win the
+// merge.
 func TestSnapshotOfNewSectionOverridesOutdatedSection(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -115,9 +117,9 @@ func (w *simCluster) mergeDuringRestart(n, other *node, late bool) {
 	restart()
 }
 
-// Node 1 is cut off, and the majority is granted a ticket. Node 4 then reboots and merges with node 1, which thereby
-// learns the majority's term. In a later merge, the outdated status section of node 1 must still lose to the
-// majority's section.
+// Node 1 is isolated, and the majority is granted a ticket. Node 4 then reboots and merges with node 1, which
+// thereby learns the majority's term. In a later merge, the outdated status section of node 1 must still lose to
+// the majority's section.
 func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	w := newRunningCluster(t, 5, nil)
 	w.quiet = true
@@ -142,8 +144,8 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 }
 
 // A ticket write that changes nothing must not be stamped as a configuration write, whichever section the request
-// names. Such a stamp would make the outdated configuration of a node in a minor term outrank the other node's
-// acknowledged writes.
+// names. With such a stamp, a node that has quorum but an outdated configuration would win the merge, and the
+// other node's acknowledged writes would be lost.
 func TestRepeatedTicketWriteDoesNotOutrankConfiguration(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 // started resources since. The scheduler would start them again without fencing that node. Without the entry,
 // the node's state is unknown, as it is after a loss of the whole section.
 //
-// Two kinds of entries remain. One is the entry of a node that is shown as up, because such a node must either report
-// its resources or be fenced. The other is the entry of a node from the group that supplied the section, because that
-// node cannot have joined another partition.
+// Two kinds of entries are kept. The entry of a node that is shown as up is kept, because such a node must either
+// report its resources or be fenced. The entry of a node that was in the same group as the section's source is
+// kept too, because that node cannot have joined another partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false
@@ -37,7 +37,7 @@ func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 		}
 		status.RemoveChild(state)
 		changed = true
-		c.notice(1, "forgot that a node was down, because it may have returned while this partition was cut off",
+		c.notice(1, "forgot that a node was down, because it may have returned while this partition was isolated",
 			"node", document.Get(state, "uname"))
 	}
 	return changed

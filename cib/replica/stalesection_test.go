@@ -5,9 +5,9 @@ package replica
 
 import "testing"
 
-// Node 3 is cut off, and keeps a status section that becomes outdated. The partitions merge while the
-// other cibd processes restart, so that section is chosen. Node 1 must restore the attributes that it
-// has set during the split. Otherwise its resources would be demoted or stopped.
+// Node 3 is isolated, and keeps a status section that becomes outdated. The partitions merge while the other cibd
+// processes restart, so that section is chosen. Node 1 must restore the attributes that it has set during the
+// split. Otherwise its resources would be demoted or stopped.
 func TestOwnAttributesSurviveMergeWithOutdatedStatusSection(t *testing.T) {
 	withControl(t, "node 2 returns first", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)

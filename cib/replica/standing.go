@@ -70,8 +70,8 @@ func (c *Core) reportRing() {
 	}
 }
 
-// onRingReport handles a member's view of the ring. It determines what kind of quorum the
-// group has, and proposes a term if the group is entitled to one.
+// onRingReport handles a member's view of the ring. It determines what kind of quorum the group has, and proposes
+// a term if the group has a majority or includes every node of a quorate ring.
 func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	own := c.standingOf(c.self)
 	if c.reports == nil {
@@ -156,8 +156,9 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether the group can already tell if a write gets a [stamp]. It cannot while the
-// write's kind of quorum, s, is unknown, or while a proposed term is not yet established.
+// isDecided reports whether the group can already tell if a write gets a [stamp]. The argument s is the kind of
+// quorum that applies to the write. The result is false while s is unknown, and while a proposed term is not yet
+// established.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }

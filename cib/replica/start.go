@@ -90,7 +90,7 @@ type savedStatus struct {
 	// The Had field lists the attributes of this node that replicas in other partitions may still hold. The names are
 	// sorted.
 	Had []string `codec:"h,omitempty"`
-	// Interrupted is set unless the section is known to have missed no revocation; see [continuity].
+	// Interrupted is set if the status section may have missed a ticket revocation; see [continuity].
 	Interrupted bool `codec:"g,omitempty"`
 }
 

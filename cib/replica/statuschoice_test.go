@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// All nodes but the first lose power at once. Some of them boot, and form a ring without quorum before
-// they meet the survivor. Their status section is new, and must not replace the one that the cluster
-// had. Otherwise the ticket is dropped, and the cluster forgets what the absent nodes were running.
+// All nodes but node 1 lose power at once. Some of them boot, and form a ring without quorum before they merge
+// with node 1. Their status section is new, and must not replace the status section of node 1. Otherwise the
+// ticket is dropped, and the cluster forgets what the absent nodes were running.
 func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 	for name, tc := range map[string]struct{ nodes, rebooted, updates int }{
 		"control":                             {nodes: 3, rebooted: 1},
@@ -49,7 +49,7 @@ func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 // Node 3 is paused while node 2 is down, so it never sees a loss of quorum. Nodes 1 and 2 then form a
 // majority and are granted a ticket. Node 2 fails again before node 3 resumes. The status section of
 // node 3 still claims quorum, but it has missed a term, and must not replace that of node 1.
-func TestStatusSectionOfPausedNodeDoesNotReplaceLaterOne(t *testing.T) {
+func TestStatusSectionOfPausedNodeLosesMerge(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	survivor, other, paused := w.nodes[0], w.nodes[1], w.nodes[2]

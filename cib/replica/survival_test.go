@@ -112,7 +112,7 @@ func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the proposed election term. Its promise reaches the group only
+	// The second node stores the proposed election term. The message that reports this reaches the group only
 	// after the next write does.
 	w.createResource(origin)
 	id := origin.asked[origin.next]

@@ -22,8 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// The standIns field holds a statement for each unresponsive member. Each is copied from a member that has the
-	// same document, but carries the unresponsive member's attributes. Its only use is to restore those attributes.
+	// The standIns field holds a substitute [statement] for each unresponsive member. The substitute is copied
+	// from a member that has the same document, and carries the unresponsive member's attributes. It is used only
+	// to restore those attributes.
 	standIns statements
 	// keepsTimers is set as long as the synchronization has changed neither the membership nor any member's
 	// state. The dampening timers are then all still running, so dampened values need not be written early.

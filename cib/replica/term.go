@@ -52,10 +52,10 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm is called when this replica may have missed writes. Until the next group forms, which
-// always follows, the replica neither acknowledges configuration writes nor gives them a [stamp]. New
-// stamps could make its document look newer than those of the departed members, and a merge could then
-// drop a write that they acknowledged.
+// leaveTerm is called when this replica may have missed writes. The replica then neither acknowledges
+// configuration writes nor gives them a [stamp] until the next group forms. (A new group always follows.) New
+// stamps could make this replica's document look newer than the documents of the departed members. A merge could
+// then drop a write that those members acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
@@ -147,9 +147,9 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many members must have a write or a [term] on disk. Normally the first result
-// applies. The second, lower result is enough if the disks of all other members have failed. If the
-// group has a majority, either number guarantees that any later majority includes one of those disks.
+// disksNeeded returns how many members must have a write or a [term] on disk. Normally the number is wanted. The
+// lower number, least, is enough if the disks of all other members have failed. If the group has a majority,
+// either number guarantees that any later majority includes a member that has stored the write or term.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -179,9 +179,9 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	}
 }
 
-// stampWeak sets the document's [stamp] for a write that belongs to no term. With this stamp, the
-// document can win a merge against the writes of absent replicas. Only a member that has all
-// acknowledged writes may therefore request it (see [Core.onConfirm]).
+// stampWeak sets the document's [stamp] for a write that belongs to no term. With this stamp, the document can win
+// a merge against the writes of absent replicas. The stamp may therefore be requested only by a member that has
+// all acknowledged writes (see [Core.onConfirm]).
 func (c *Core) stampWeak() {
 	// In a two-node cluster, the other node may have writes from the last proposed [term] while this node
 	// has none. Those writes cannot have been acknowledged by a majority, which needs both nodes. Advance
@@ -194,10 +194,10 @@ func (c *Core) stampWeak() {
 	c.auth.stamped = true
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether the record
-// must be stored. Such a write may repeat a change that was first made without quorum. Now that
-// the change is being acknowledged, it needs a [stamp] so that a merge does not discard it. A major
-// [term] protects the whole document, so the record only notes that term (see record.Repeated).
+// stampUnchanged handles a configuration write that changed nothing, and reports whether the record must be
+// stored. Such a write may repeat a change that was first made without quorum. The change is now being
+// acknowledged, so it needs a [stamp], or a merge could discard it. In a major [term], no stamp is needed, because
+// the term itself makes a merge prefer the whole document. The term is then only noted in record.Repeated.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	if c.auth.established && c.auth.standing == standingMajority && c.record.lastWriteTerm() != c.auth.term {
 		c.record.Repeated = c.auth.term

@@ -48,7 +48,7 @@ func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 // maps each grant's name to its ticket. Another partition may still hold such a grant. The grant is not
 // recorded as revoked unless a client revokes the ticket in this partition.
 //
-// The map travels with the status section, and is never modified once it is in use.
+// The map is sent and saved together with the status section, and is never modified once it is in use.
 type doubts map[string]string
 
 // with returns a copy of d that includes the grant.
@@ -100,10 +100,10 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether a merge must ignore the revocation counts ([denials]) in another
-// record of the same document. It must if the other record has missed a major [term]. The group of that
-// term knew of every revocation that an earlier majority had acknowledged, so any grant that it made is
-// newer.
+// supersedesDenials reports whether a merge must ignore the revocation counts ([denials]) in another record of the
+// same document. The counts are ignored if the other record has missed a major [term]. The group in that term knew
+// of every revocation that an earlier majority had acknowledged. Any grant that the group made is therefore newer
+// than those revocations.
 //
 // The counts are not ignored if the other record's latest term is a minor one. A group with a minor
 // term may have acknowledged a revocation at any time, even after such a grant.
@@ -138,10 +138,10 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied must be treated as a ticket revocation,
-// although it may have ended no grant here. That is the case if it changed, deleted or named a ticket
-// that is now not granted. The client will rely on the ticket being revoked. Yet the status section may
-// be outdated, or an earlier revocation may not be on disk yet.
+// mayRevoke reports whether the write that was just applied must be treated as a ticket revocation, even if it
+// ended no grant in this replica's document. That is the case if the write changed, deleted or named a ticket that
+// is now not granted. The client will rely on the ticket being revoked, so the write must wait for the disks. This
+// replica's status section may be outdated, or an earlier revocation may not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -172,9 +172,10 @@ func (g grants) exceed(other grants) bool {
 	return false
 }
 
-// revokeDoubtedGrants is called after a write. If the write revoked or deleted a ticket, it records
-// that ticket's grants in c.doubts as revoked. It reports whether there were any. The argument holds
-// the grants after the write.
+// revokeDoubtedGrants is called after a write. It looks at the grants that were dropped earlier without a
+// revocation (c.doubts). If the write revoked or deleted the ticket of such a grant, the grant is now recorded as
+// revoked. The method reports whether it recorded any revocation. The argument next holds the grants after the
+// write.
 func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	var remaining doubts
 	for _, grant := range slices.Sorted(maps.Keys(c.doubts)) {
@@ -193,13 +194,13 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the status section that a merge chose is outdated. It is if the cluster
-// continued without the member that supplies the section. The other members may then have begun to
-// revoke that member's tickets, and lost power before they finished.
+// isOutdated reports whether the status section that a merge chose is outdated. The section is outdated if the
+// cluster continued without the member that supplies the section. The other members may then have begun to revoke
+// that member's tickets, and lost power before they finished.
 //
-// A later minor [term] alone does not prove that the cluster continued, because with two_node both
-// sides may have kept quorum. Nor is it proof that the section comes from a snapshot, or from a replica
-// that had dropped out of its group.
+// A later minor [term] alone does not prove that the cluster continued, because with two_node both sides may have
+// kept quorum. A section is also not outdated merely because it comes from a snapshot, or from a replica that had
+// dropped out of its group.
 func (c *Core) isOutdated(source statement) bool {
 	own := source.Record
 	if source.InTerm || own.ID != c.record.ID {

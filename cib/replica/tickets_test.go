@@ -60,8 +60,8 @@ func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 	}
 }
 
-// Node 3 is cut off with a granted ticket. The majority revokes the ticket while its
-// disks are slow, and then loses power.
+// Node 3 is isolated with a granted ticket. The majority revokes the ticket while its disks are slow, and then
+// loses power.
 func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	withControl(t, "slow disks", func(t *testing.T, slow bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -116,9 +116,9 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	}
 }
 
-// The cluster has two_node enabled and wait_for_all disabled. Node 2 boots twice while it is cut off,
-// and has quorum each time. It ends up with a later minor term than node 1, and without the ticket
-// grant. The merge must keep node 1's grant unless a client has revoked the ticket.
+// The cluster has two_node enabled and wait_for_all disabled. Node 2 boots twice while it is isolated, and has
+// quorum each time. It ends up with a later minor term than node 1, and without the ticket grant. The merge must
+// keep node 1's grant unless a client has revoked the ticket.
 func TestMergeWithRebootedNodeKeepsTicketUnlessRevoked(t *testing.T) {
 	for _, tc := range []struct{ revoked, losesPower bool }{{false, false}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {

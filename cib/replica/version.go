@@ -87,9 +87,10 @@ func negotiateVersion(
 	return t
 }
 
-// gainTermsBefore starts a synchronization ahead of an administrator's write if the last member without terms has left.
-// Such a write causes a synchronization in any case (see [Core.noteOutcome]). If the write came first, it would get no
-// [stamp], and the departed member's document could replace it in a merge.
+// gainTermsBefore switches the group to a protocol version with terms before an administrator's write is sent. It
+// starts a synchronization if the last member whose release lacks terms has left. The write would cause a
+// synchronization anyway (see [Core.noteOutcome]). If the write were applied first, it would get no [stamp], and a
+// merge could replace it with the departed member's document.
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

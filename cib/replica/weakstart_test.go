@@ -16,8 +16,8 @@ func putResource(id string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(`<primitive id="` + id + `" class="lsb" type="x"/>`)}
 }
 
-// failWriteDuringStart starts the replica of one node while another node is in the ring without
-// its replica. The first replica receives a write, and answers it with an error.
+// failWriteDuringStart starts the replica of one node while another node is in the ring without its replica. The
+// started replica receives a write, and answers it with an error.
 func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	w.t.Helper()
 	w.boot(late)
@@ -63,11 +63,11 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	})
 }
 
-// Node 1 makes a change without quorum. A client repeats the request once there is a majority; it
-// changes nothing but is acknowledged. Node 3 misses all this. After a power failure, its replica
-// starts first, and receives a write that changes nothing and is not acknowledged. That write must not
-// make its document win the merge.
-func TestRepeatedWriteSurvivesFailedWriteAtPeerStartup(t *testing.T) {
+// Node 1 makes a change without quorum. A client repeats the request once there is a majority. The repeated
+// request changes nothing, but is acknowledged. Node 3 misses all this. After a power failure, its replica starts
+// first, and receives a write that changes nothing and is not acknowledged. That write must not make its document
+// win the merge.
+func TestFailedWriteAtStartupDoesNotWinMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)
 		w.quiet = true
@@ -122,9 +122,9 @@ func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w.wantKeptIfAcknowledged(id)
 }
 
-// Node 1 is cut off, but never receives the quorum view that says so. The other nodes acknowledge a
-// write and reboot. Node 1's next view is of a ring that has quorum and no other replica.
-func TestReplicaThatMissedLossOfQuorumWaitsForTheOthers(t *testing.T) {
+// Node 1 is isolated, but never receives the quorum view that reports the loss of quorum. The other nodes
+// acknowledge a write and reboot. Node 1's next view is of a ring that has quorum and no other replica.
+func TestReplicaWaitsForPeersAfterUnnoticedSplit(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n := w.nodes[0]
