@@ -62,9 +62,9 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// Spelling returns a node's name as the CIB spells it, or the given name if the node is not in the CIB. Call it on
-// the node name in a client's update of a transient attribute. The update writes that name to the node_state element,
-// which the scheduler looks up by its exact name.
+// Spelling returns a node's name as the CIB spells it, or the given name if the node is not in the CIB. A client's
+// update of a transient attribute must use this spelling. The update writes the node name to the node_state
+// element, and the scheduler finds that element by the exact name.
 func Spelling(root *etree.Element, id, name string) string {
 	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", id)
 	for _, known := range []string{document.Get(state, "uname"), NodeName(root, id)} {

@@ -3,7 +3,7 @@
 
 package attrs
 
-// StoppedForRestart is the target-role that stops a resource during a restart. Roles are case-insensitive, and no other
-// command uses this spelling. If an administrator stops the resource in the meantime, the value therefore changes,
-// and the restart leaves it alone.
+// StoppedForRestart is the target-role value that stops a resource during a restart. Roles are case-insensitive,
+// and no other command uses this capitalization. If an administrator stops the resource during the restart, the
+// value therefore changes. The restart then leaves the resource stopped.
 const StoppedForRestart = "STOPPED"
