@@ -27,9 +27,8 @@ func CheckChanges(old, next *etree.Element, lim Limits) error {
 	return err
 }
 
-// checkStartTag checks the name and the attributes of e. To save time, it does not rescan a name or
-// value that is the same in the first argument. That argument must be a valid element, and comes from
-// the old tree.
+// checkStartTag checks the name and the attributes of e. To save time, it does not rescan a name or value that is
+// unchanged from the element's old version, which is the first argument. The old version must be valid.
 func (lim Limits) checkStartTag(before, e *etree.Element) error {
 	if (e.Tag != before.Tag || e.Space != before.Space) && !lim.isName(e.Space, e.Tag) {
 		return fmt.Errorf("document: %.60q is not a valid element name", e.FullTag())
