@@ -130,9 +130,9 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	return err
 }
 
-// notAttempted converts the error of the cib_sync request that precedes an attribute update. The update
-// itself was never sent, so an error that leaves the outcome open or reports a change is replaced by
-// one that says that nothing changed.
+// notAttempted converts the error of the cib_sync request that precedes an attribute update. The update itself was
+// never sent. If the error says that a change took effect or may have, it is therefore replaced by an error that
+// says that nothing changed.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

@@ -125,7 +125,7 @@ func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 type burster interface{ ExpectBurst() }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // as of the previous send: the writes in flight, and the time
+	writers, sent := 0, time.Duration(0) // the number of writes in flight at the previous send, and its time
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {

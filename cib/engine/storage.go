@@ -281,8 +281,8 @@ func isMountStale(dir string) bool {
 
 func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store.
-// It returns the newer of that document and its argument.
+// recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It compares
+// that document with the one that the caller loaded from the CIB directory, and returns the newer of the two.
 func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
