@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// Another client writes between the computation of a patchset and its arrival. The patchset must either be refused or
-// keep that write. A change of the status must not get in its way.
+// Another client writes after a confirm or rollback patchset is computed, but before the patchset is applied. The
+// patchset must either be refused or preserve the other client's write. A write to the status section must not
+// cause a refusal.
 func TestConfirmAndRollbackKeepConcurrentWrite(t *testing.T) {
 	takeBack := func(root *etree.Element) (*etree.Element, error) {
 		diff, _, err := trial.TakeBack(root)

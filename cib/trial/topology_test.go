@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The unconfirmed commit adds the cluster's first fencing level. The levels of other nodes do not depend on it.
+// The unconfirmed commit adds the cluster's first fencing level. Levels that are added later for other nodes do
+// not depend on that level, so the rollback must keep them.
 func TestRollbackKeepsLaterFencingLevels(t *testing.T) {
 	before := document.Empty("pacemaker-3.9")
 	after := document.Clone(before)

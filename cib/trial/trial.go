@@ -41,7 +41,8 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// The seal does not cover the nvpair that marks a temporary change, so that older releases accept the record.
+	// The digest in the seal (see the package comment) excludes the nvpair that marks a temporary change, so that
+	// older releases accept the record.
 	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
@@ -100,8 +101,8 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 }
 
 // BeginTemporary is like [Begin], but for a change that the client means to revert itself, such as the stop in a
-// restart. Nobody has asked for the rollback of such a change, so it must not overwrite a later change.
-// See [IsOvertaken].
+// restart. The administrator has not asked for an automatic rollback, so the rollback must not overwrite a later
+// change. See [IsOvertaken].
 func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	next, err := Begin(before, after, now, span)
 	if err == nil {
@@ -191,8 +192,8 @@ func IsOvertaken(root *etree.Element) bool {
 // after any other change of the configuration, because it could overwrite that change. The caller must
 // then compute it again.
 //
-// That check is skipped while an older release is in the cluster. The patchset's first step therefore
-// moves the seal (see the package comment) to its current position. That step changes nothing, but fails
+// The CIB does not check for such changes while an older release is in the cluster. The patchset's first step
+// therefore moves the seal (see the package comment) to its current position. That step changes nothing, but fails
 // once this commit has been confirmed or rolled back.
 func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
