@@ -107,9 +107,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line is the token that [WatchAfter] needs to resume a watch from this change. It is "" if resuming is
-	// impossible. Changes have the same token if they belong to one uninterrupted sequence, in which no
-	// version number occurs twice.
+	// Line is an opaque token that [WatchAfter] needs to resume a watch from this change. It is "" if resuming is
+	// impossible. The token identifies an uninterrupted sequence of changes in which no version number occurs
+	// twice. All changes in that sequence have the same token.
 	Line string
 }
 
