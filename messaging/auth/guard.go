@@ -110,14 +110,14 @@ type session struct {
 	incompatible bool
 }
 
-// A slot holds the ciphers derived from one cluster key for one session.
+// A slot caches the ciphers that decrypt one session's packets under one cluster key.
 type slot struct {
 	cluster uint64
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
 // slotFor returns the slot that holds the session's ciphers for a cluster key. If the key has no
-// slot yet, it takes over the slot of a key that is no longer accepted.
+// slot yet, the method reuses the slot of a key that is no longer accepted.
 func (s *session) slotFor(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {

@@ -27,8 +27,8 @@ const (
 // protocol versions.
 //
 // A hello also carries the answer to the receiver's latest challenge, and the receiver's boot ID.
-// The answer is zero until the sender has received a challenge. The boot ID is zero until the
-// sender has verified it.
+// The answer is zero until the sender has received a challenge. The boot ID field is zero until the
+// sender has verified the receiver's boot ID.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	verifiedBoot      BootID
