@@ -61,8 +61,7 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// The type named local is one entry of a sync message. It describes a group member on the sending
-// node.
+// A local value describes one group member on the node that sends a sync message.
 type local struct {
 	client uint64
 	pid    uint32

@@ -151,11 +151,11 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 // messages. The method therefore removes the departed nodes' group members immediately. That
 // prevents this failure:
 //
-//  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, then a client
-//     on node 3 joins its group. Node 3 never receives the message and delivers the
-//     join after the gap.
-//  2. Both nodes report the join to their clients. If both views had the same members,
-//     the two sides would have seen different messages between the same two views.
+//  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, and then a client on node 3
+//     joins the same group. Node 2 delivers both events, but node 3 never receives the message and
+//     delivers only the join.
+//  2. Both nodes report the join to their clients. If both reports listed the same members, the
+//     clients would have received different messages between the same two membership changes.
 func (c *Core) Transitional(members []messaging.NodeID) {
 	c.trans = setOf(members)
 	if !c.syncing {
@@ -236,9 +236,9 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 }
 
 // deliverDuringSync handles a message that arrives during a synchronization round. Only sync
-// messages are valid at that time. A correct node sends no other message until the round has ended
-// on that node. Because messages are totally ordered, the round has then also ended on each
-// receiver by the time the message arrives.
+// messages are valid at that time. A correct node sends no other message until it has seen the
+// round end. Messages are totally ordered, so every receiver also sees the round end before such a
+// message arrives.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil
