@@ -220,8 +220,8 @@ func (e *Engine) sendEach(to []target, o *outgoing) {
 	}
 }
 
-// maxArena is the maximum size of a buffer for encrypted packets that the engine keeps for
-// reuse in the next batch.
+// maxArena is the largest capacity, in bytes, at which the buffer for encrypted packets is reused
+// for the next batch. A larger buffer is released.
 const maxArena = 8 << 20
 
 func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte {

@@ -49,11 +49,11 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// minStallLimit is the shortest time that a node without a quorum device keeps its quorum while it
-// waits for its disk.
+// minStallLimit is the lower bound of stallLimit for a node without a quorum device.
 const minStallLimit = 10 * time.Second
 
-// stallLimit returns how long this node may be without a ring before it counts as stalled.
+// stallLimit returns how long this node may be without a ring, waiting for its disk to store the
+// ring number, before it gives up quorum.
 func (e *Engine) stallLimit() time.Duration {
 	if e.cfg.Device.Arbiter != nil {
 		return e.cfg.Device.Timeout
@@ -61,9 +61,10 @@ func (e *Engine) stallLimit() time.Duration {
 	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
 }
 
-// withdrawIfStalled drops quorum and withdraws from arbitration if this node has had no ring for
-// too long because its disk does not store the ring number. The node would otherwise keep the quorum
-// of its last ring, and the device would never give its vote to the ring that the other nodes formed.
+// withdrawIfStalled handles a node that cannot form a ring because its disk write of the ring
+// number hangs. After stallLimit, the node gives up quorum and stops competing for the quorum
+// device's vote. Otherwise the node would keep the quorum of its last ring, and the device would
+// never give its vote to the ring that the other nodes have formed.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
@@ -137,10 +138,11 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView withdraws quorum while a new ring is synchronizing. During that time, clients
-// still see the previous ring's quorum view, so the method marks that view as inquorate. The engine
-// calls it when the quorum device denies its vote to the given ring. It does nothing unless the view
-// or the extension of its lease depends on the vote, or the given ring is the new ring and needs it.
+// denyPreviousView is called when the quorum device denies its vote to the given ring. While a new
+// ring is synchronizing, clients still see the previous ring's quorum view. The method marks that
+// view as inquorate in two cases. In the first, the view needs the device's vote, either for quorum
+// or to extend its lease (see extendLease). In the second, the given ring is the new ring, and the
+// new ring needs the vote for quorum.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil

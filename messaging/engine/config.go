@@ -63,9 +63,9 @@ type Config struct {
 	// Wire opens the sockets. If the result implements [transport.Rewirer], the links can be
 	// changed at run time.
 	Wire func(transport.Handler) (transport.Wire, error)
-	// Recorder is the size of a flight recorder segment in bytes. Zero selects the default, and a
-	// negative value disables recording. DumpDir is the directory for recording files. If DumpDir
-	// is empty, no files are written.
+	// Recorder is the size in bytes of each buffer (segment) in which the flight recorder keeps
+	// recent protocol events. Zero selects the default, and a negative value disables recording.
+	// DumpDir is the directory for recording files. If DumpDir is empty, no files are written.
 	Recorder int
 	DumpDir  string
 	// Device configures the quorum device. Lease is how long a node may consider itself
@@ -75,7 +75,7 @@ type Config struct {
 	Lease  time.Duration
 	// Tracker persists the highest expected votes. It may be nil.
 	Tracker Tracker
-	// Digest is a hash of the cluster-wide settings.
+	// Digest is a hash of the corosync.conf settings that must be equal on all nodes.
 	Digest reload.Digest
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.

@@ -32,9 +32,9 @@ type Arbiter interface {
 }
 
 // A Poll function passes the quorum device's decision to the engine. The cast parameter is true if
-// this node has the device's vote. The engine applies the decision before the call returns. It ignores
-// a grant for any ring other than the current ring. A withdrawal for an earlier ring ends any quorum
-// that this node still has because of the vote.
+// this node has the device's vote. The engine applies the decision before the call returns. A
+// granted vote counts only if it is for the current ring. A withdrawn vote also counts for an
+// earlier ring: if this node is still quorate only because of that vote, it loses quorum.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -46,9 +46,10 @@ type ArbiterView struct {
 	Nodes    []messaging.NodeID // all configured nodes
 	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
-	// Stalled is true if the node cannot use the vote, because it cannot form a ring or the device has
-	// been unregistered. The device must then withdraw from arbitration, so that the other nodes can
-	// get its vote. The field does not become false before the Ring field changes.
+	// Stalled is true if the node cannot use the vote, because it cannot form a ring or the device
+	// has been unregistered. The device must then withdraw from arbitration, so that the other
+	// nodes can get its vote. Once Stalled is true, it stays true at least until the Ring field
+	// changes.
 	Stalled bool
 }
 
@@ -92,9 +93,9 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// The stayed field lists the members of the published quorum view that have been in every ring
-	// of this node since. The installed field is the value of tokens when the last ring was
-	// installed.
+	// The stayed field lists the members of the published quorum view that have not been separated
+	// from this node since that view was calculated. The installed field is the number of tokens
+	// that had been accepted when the latest ring was installed.
 	stayed    []messaging.NodeID
 	installed uint64
 	// The inRing field is the last time at which the node was seen in a ring or was able to form
@@ -103,14 +104,15 @@ type arbitration struct {
 	stalled bool
 	// The unregistered flag is set once an administrator has removed the running device's vote.
 	unregistered bool
-	// decisive points to the quorum device while the published quorum view depends on the device's
+	// decisive points to the quorum device while this node is quorate only because of the device's
 	// vote. Otherwise it is nil.
 	decisive atomic.Pointer[expiringArbiter]
 }
 
-// holdSync delays this node's sync message for a new membership if necessary. It waits for
-// the quorum device if quorum depends on the device's vote. It also waits until the quorum
-// leases of any lost members have expired.
+// holdSync delays this node's sync message if necessary. Each member sends that message after a
+// membership change, and the votes are not counted until all of the messages have arrived. The
+// method waits for the quorum device if quorum depends on the device's vote. It also waits until
+// the quorum leases of any lost members have expired.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -131,9 +133,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
 	if alive {
-		// The device does not renew its vote while it decides about the new ring. Allow it more
-		// time than usual. Otherwise it could count as dead first, and neither this ring nor the
-		// next one would wait for its vote.
+		// Extend the device's timeout, because the device does not renew its vote while it decides
+		// about the new ring. With the usual timeout, the device could be declared dead before it
+		// answers. Neither this ring nor the next one would then wait for its vote.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 	}
 	if a.needsDevice {
@@ -210,8 +212,9 @@ func (e *Engine) renewLease() {
 	}
 }
 
-// extendLease keeps the previous ring's quorum view valid while a new ring is synchronizing, if the
-// members that have stayed with this node are a quorum.
+// extendLease renews the lease on the previous ring's quorum view while a new ring is
+// synchronizing. It does so only if the members of that view that are still connected to this node
+// have enough votes for quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {
@@ -253,7 +256,7 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	voteExpired := e.hasDecisiveVoteExpired() // check first: the engine clears this after it publishes a view
+	voteExpired := e.hasDecisiveVoteExpired() // check before reading the view: publishing a view can reset the result
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {
 		v.Quorate = false

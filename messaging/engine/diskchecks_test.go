@@ -18,8 +18,9 @@ import (
 )
 
 // The leader of the quorum disk loses its network, which splits the cluster and makes the leader's
-// heuristics fail. The other node must get the vote. If the leader relied on its last periodic
-// result, it would fence the healthy node, and then resign at its next periodic run.
+// heuristics fail. The other node must get the vote. The leader must therefore rerun its heuristics
+// after the split. If it relied on their last periodic result, it would fence the healthy node, and
+// then resign when the heuristics next ran.
 func TestDiskLeaderRunsHeuristicsBeforeItWinsSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")

@@ -141,7 +141,8 @@ func (e *Engine) validateDraft(d *Draft) (out []string) {
 func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	next, _ = next.Normalize()
 	now, want := e.votes.Result(), next.ExpectedVotes
-	// Adding a second node is allowed if two_node is set, because the first node then keeps quorum.
+	// A one-node cluster may grow to two nodes if two_node is set, because the existing node then
+	// keeps quorum on its own.
 	if want <= now.ExpectedVotes || next.TwoNode && want == 2 {
 		return nil
 	}

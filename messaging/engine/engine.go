@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// clientBits is how many low bits of a client ID serve as a counter of clients. The higher
-// bits hold the ring sequence number.
+// clientBits is the number of low bits in a client ID that count the clients. The higher bits hold
+// the ring sequence number.
 const clientBits = 12
 
 // An Engine runs the messaging layer of one node.

@@ -7,11 +7,11 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's ports stay open if it crashes. Peers declare a
-// node dead after RefusedSilence if its port is closed, and after NodeLimit if the port is open but
-// silent. The method chooses whichever makes the peers wait longer. With a short token timeout,
-// that is the closed port. The peers must wait at least RefusedSilence, because a node without
-// fencing needs that time to stop its resources.
+// keepPortsIfUseful decides whether this daemon's ports stay open if it crashes. The choice affects
+// how soon peers declare this node dead. They wait for Link.RefusedSilence if its port is closed,
+// and for Link.NodeLimit if the port is open but silent. The method picks the longer wait, so a
+// short token timeout means closed ports. The peers must wait at least RefusedSilence, because in a
+// cluster without fencing this node needs that time to stop its resources.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

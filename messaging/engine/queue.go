@@ -22,9 +22,9 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// When the length of a queue reaches the longQueue limit, the queue starts to copy small message
-// bodies (up to maxCopiedBody bytes). An uncopied body points into a buffer that holds a whole
-// batch of packets. Without the copies, a slow reader would keep all those buffers in memory.
+// Once a queue holds longQueue events, it copies each new message body of up to maxCopiedBody
+// bytes. An uncopied body points into a buffer that holds a whole batch of packets. Without the
+// copies, a slow reader would keep all those buffers in memory.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10

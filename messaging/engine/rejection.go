@@ -23,10 +23,10 @@ type syncRejections struct {
 	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// rejectMember excludes a member that has sent an invalid sync message. All members have
-// received the same message, so they make the same decision. They treat the sender like a
-// lost node: they remove its votes and its clients, and readmit it with backoff. The
-// sender itself loses quorum, regardless of its votes, and forms a ring of its own.
+// rejectMember excludes a member that has sent an invalid sync message. All members have received
+// the same message, so they make the same decision. The other members treat the sender like a
+// failed node, and remove its votes and its clients. The sender loses quorum, regardless of its
+// votes, and forms a ring of its own. It then tries to rejoin with exponential backoff.
 func (e *Engine) rejectMember(id messaging.NodeID, why string) {
 	e.stats.refused++
 	if !e.rejections.known[id] {
@@ -59,10 +59,10 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event belongs to the synchronization of a ring. When a new ring is
-// installed, any such events that are still queued are stale, and the engine must discard them.
-// This happens if a single step delivers the old ring's last sync message and also installs the new
-// ring.
+// isSyncEvent reports whether an event belongs to the synchronization of a ring. The engine
+// discards such events from its queue when it installs a new ring, because they refer to the old
+// ring. They can still be queued if a single step delivers the old ring's last sync message and
+// also installs the new ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

@@ -25,8 +25,8 @@ const (
 	roundTimeout = 2 * readTimeout
 	// Overlap is how long the old key and addresses are still accepted after a successful reload.
 	// It is also how long the new key and addresses are still accepted after a failed reload. A
-	// node that was partitioned during the reload may have reached the opposite result, and the
-	// overlap lets it rejoin.
+	// node that was partitioned during the reload may have applied a configuration that the other
+	// nodes rejected, or the reverse. The overlap lets that node rejoin.
 	Overlap = 10 * time.Second
 )
 

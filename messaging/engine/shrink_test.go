@@ -37,8 +37,8 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 }
 
 // If not every node has exactly one vote, the parser disables last_man_standing and therefore does
-// not enable wait_for_all. The engine must then not lower the expected votes either. Without
-// wait_for_all, restarted nodes could otherwise form a second quorate partition.
+// not enable wait_for_all. The engine must then not lower the expected votes either. If it did,
+// restarted nodes would not wait for all nodes and could form a second quorate partition.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32

@@ -119,8 +119,8 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 }
 
 // Node 1 is partitioned from nodes 2, 3 and 4, which makes node 2 their tie breaker. One of those
-// three nodes is then cut off before it receives the last sync message, so it misses that change.
-// It forms a ring with node 1. At most one of the two halves may be quorate.
+// three nodes then loses contact with the other two before it receives the last sync message, so it
+// misses that change. It forms a ring with node 1. At most one of the two halves may be quorate.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]

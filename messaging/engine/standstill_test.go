@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// A hangingStore is a store for ring numbers whose writes block from the time that hangs is set
-// until resume is closed.
+// A hangingStore is a store for ring numbers that simulates a hung disk. Once the hangs field is
+// set, writes block until the resume channel is closed.
 type hangingStore struct {
 	engine.RingStore
 	hangs  atomic.Bool
@@ -52,9 +52,10 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 	}
 }
 
-// The local disk of node 1 hangs, so node 1 cannot store a ring number. It cannot form any ring
-// after it has restarted, or after another node has restarted and brought a higher number. The other
-// nodes must get the device's vote without it, and node 1 must get it again when its disk recovers.
+// The local disk of node 1 hangs, so node 1 cannot store a ring number. Node 1 then cannot form a
+// ring after a restart, either its own or that of another node that returns with a higher ring
+// number. The other nodes must get the quorum device's vote without node 1. Node 1 must get the
+// vote again when its disk recovers.
 func TestNodeThatCannotFormRingDoesNotBlockDeviceVote(t *testing.T) {
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// The nodes that remain wait for the lease of a lost node. Their own quorum must last through that
-// wait, because a controller stops its resources when it sees quorum lost.
+// When a node fails, the surviving nodes wait for its quorum lease to expire. They must keep quorum
+// during that wait, because the controller stops resources when quorum is lost.
 func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	for name, tc := range map[string]struct {
 		options    string
@@ -47,7 +47,8 @@ func TestSurvivorsKeepQuorumWhileWaitingForLease(t *testing.T) {
 	}
 }
 
-// A starting node waits for one lease before it joins a ring that lacks some nodes.
+// If some nodes are absent, a starting node waits for one quorum lease length before it joins the
+// ring. The running nodes must keep quorum during that wait.
 func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 5, "lease: 5000", nil)
@@ -85,9 +86,10 @@ func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
 	})
 }
 
-// Four nodes lose one, and do not need the device. The device takes several seconds to decide about
-// their ring, as it does with heuristics or a new disk leader. Meanwhile a second node leaves. The
-// last two nodes must wait for the device instead of losing quorum.
+// One of four nodes is lost, and the other three are quorate without the quorum device. The device
+// takes several seconds to decide about their new ring, as it does with heuristics or a new disk
+// leader. Meanwhile a second node leaves. The last two nodes must wait for the device instead of
+// losing quorum.
 func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}, 4: {}}
@@ -111,8 +113,8 @@ func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	})
 }
 
-// Node 1 is cut off, and a reload removes the other nodes from its nodelist. Those nodes still have
-// quorum, so the log must warn.
+// Node 1 is partitioned from the other nodes, and a reload removes them from its nodelist. Those
+// nodes still have quorum, so node 1 must log a warning about a second quorate partition.
 func TestWarningIsLoggedIfReloadRemovesAbsentNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &logSearch{text: "second quorate partition"}

@@ -49,8 +49,8 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 }
 
 // afterStep updates the counters after the Totem state machine has processed an event. The
-// parameter named before is the protocol state prior to the event. The parameter named lost is the
-// number of lost tokens prior to the event.
+// parameters before and lost hold the protocol state and the number of lost tokens as they were
+// before the event.
 func (t *trafficStats) afterStep(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {
@@ -82,7 +82,8 @@ func (t *trafficStats) recordTokenGap(now time.Duration, before totem.State, tak
 	t.taken = taken
 }
 
-// onRingFormed saves the error counters when a new ring is formed.
+// onRingFormed records the current totals of consensus timeouts and send errors, so that later ones
+// can be counted from the start of the new ring.
 func (e *Engine) onRingFormed() {
 	e.traffic.consensus = e.core.Stats().ConsensusLost
 	if e.wire != nil {

@@ -52,7 +52,7 @@ func (e *Engine) absenceReason(id messaging.NodeID) string {
 			continue
 		}
 		if l.Up {
-			return "heard, but not on this ring"
+			return "reachable, but not a member of this ring"
 		}
 		silence = min(silence, l.Silence)
 		met = met || e.peers[id].counts[l.Link].ups > 0

@@ -36,8 +36,9 @@ func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	})
 }
 
-// The previous ring had all nodes and did not need the device. A late report that it lacks the vote
-// says nothing about the new ring, and must not interrupt quorum.
+// The previous ring had all nodes, so it was quorate without the quorum device. After the ring has
+// changed, the device withdraws its vote from that previous ring. The withdrawal does not apply to
+// the new ring, and must not interrupt quorum.
 func TestQuorumLastsIfPreviousRingDidNotNeedWithdrawnVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
@@ -54,7 +55,7 @@ func TestQuorumLastsIfPreviousRingDidNotNeedWithdrawnVote(t *testing.T) {
 }
 
 // The local disk of node 1 hangs, so the other nodes form a quorate ring without it. Node 1 cannot
-// form any ring, and must not keep the quorum of its last one.
+// form any ring, and must not keep the quorum of its last ring.
 func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
 	for name, options := range map[string]string{"majority": "", "device": lmsDevice} {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +88,8 @@ func TestNodeThatCannotFormRingLosesQuorum(t *testing.T) {
 	}
 }
 
-// After corosync-quorumtool -f, node 1 ignores the device's vote. It must not win that vote.
+// After corosync-quorumtool -f, node 1 ignores the device's vote. Node 1 must then stop competing
+// for the vote, so that another node can get it.
 func TestNodeWithUnregisteredDeviceDoesNotTakeTheVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 2, lmsDevice, newWitness().attach)
