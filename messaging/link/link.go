@@ -72,9 +72,9 @@ const (
 	intervalPercent = 12
 	minInterval     = 10 * time.Millisecond
 	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a
-	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval, because a
-	// longer interval delays failure detection. The reason is that NodeLimit includes one interval:
-	// a peer's last packet may already be that old when an outage begins.
+	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval. A longer
+	// interval would delay failure detection, because Config.NodeLimit includes one interval as a
+	// margin (see [NodeLimit]).
 	singleLinkPercent     = 10
 	maxSingleLinkInterval = 250 * time.Millisecond
 )
@@ -211,9 +211,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// This field is the time left in a grace period during which no peer is declared dead. The
-	// period starts when a peer is heard again after being silent for almost Config.NodeLimit. That
-	// suggests that an outage is ending, so the other silent peers may be about to return too.
+	// The returned field is the time left in a grace period during which no peer is declared dead.
+	// The period starts when a peer is heard again after being silent for almost Config.NodeLimit.
+	// That suggests that an outage is ending, so the other silent peers may be about to return too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -417,18 +417,19 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 // if another peer is also unusually silent, or has only just been heard again. In both cases the
 // fault may be on this node. The delay prevents this failure:
 //
-//  1. Node 2 stops receiving. It last heard node 1 slightly earlier than node 3, so node 1 reaches
-//     the silence limit first. The difference may be 40 ms, or half a second while switches and
-//     firewalls update their state.
+//  1. Node 2 stops receiving. The last packet from node 1 arrived slightly before the last one
+//     from node 3, so node 2 times out on node 1 first. The difference may be 40 ms, or half a
+//     second while switches and firewalls update their state.
 //  2. Node 2 tells the others that node 1 is dead. Node 3 believes the report and separates from
 //     node 1, although node 3 can still hear node 1.
-//  3. Node 3 reaches the silence limit on node 2, so node 2 rejects node 3 too. Now all three nodes
-//     are alone.
+//  3. Node 2 then times out on node 3 and rejects it too. Now all three nodes are alone.
 //
 // With the delay, node 2 reports both peers at once, and the peers can tell that node 2 is at
-// fault. A peer is unusually silent after twice maxNormalSilence. If that peer is dead, it reaches
-// the limit soon afterwards. The same failure could occur when node 2 starts receiving again and
-// hears one peer before the other.
+// fault. The same failure could occur when node 2 starts receiving again and hears one peer before
+// the other.
+//
+// A peer counts as unusually silent after twice maxNormalSilence. If that peer is really dead, it
+// soon reaches Config.NodeLimit too, which ends the delay.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := min(2*c.maxNormalSilence(), c.cfg.NodeLimit)
 	if silence >= 2*c.cfg.NodeLimit-odd {

@@ -29,8 +29,8 @@ const (
 	// confirmEvery is the number of heartbeat intervals between probes that confirm the current
 	// path MTU. An unanswered probe is repeated after two thirds of an interval, up to
 	// maxUnanswered times. If a path starts to drop large packets, the probes therefore reveal that
-	// within four intervals. This must be less than the token timeout, because a node leaves the
-	// ring if it misses packets for that long.
+	// within four intervals. Those four intervals must be shorter than the token timeout, because a
+	// node leaves the ring if it misses packets for that long.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
