@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. That
-// period restarts whenever the server answers a request, and is measured from the time at which the
-// request was sent.
+// LeaseFactor is the number of heartbeat intervals for which the server's vote stays valid. The
+// period is measured from the time at which this node sent the last request that the server
+// answered.
 const LeaseFactor = 1.25
 
 // Limits and defaults.

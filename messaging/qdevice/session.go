@@ -51,9 +51,9 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// applyServerVote applies the vote in a message from the server. A grant counts only for the current
-// ring. A withdrawal also counts for an earlier ring, because the node keeps the quorum of that ring
-// until the current ring has an answer.
+// applyServerVote applies the vote in a message from the server. A granted vote (ACK) counts only
+// if it is for the current ring. A withdrawn vote (NACK) also counts for an earlier ring, because
+// the node keeps that ring's quorum until the server has answered for the current ring.
 func (c *Core) applyServerVote(m *qnet.Message) {
 	isCurrent := c.ringReported && m.Ring.Value == c.ring
 	switch {

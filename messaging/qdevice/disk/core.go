@@ -35,7 +35,7 @@ type Config struct {
 }
 
 // leaseDuration returns the length of a leader's lease on the quorum disk. The package comment
-// calls this T.
+// calls this length T.
 func (c *Config) leaseDuration() time.Duration { return c.Interval * time.Duration(c.Misses) }
 
 // maxIOTime returns the time limit for a disk write. A slower write counts as failed. The package
@@ -61,8 +61,9 @@ type Ring struct {
 	Rep     uint32
 	Seq     uint64
 	Members []uint32
-	// Checking is set if the heuristics are being run for this ring. Until the next [Checked] event,
-	// the node neither claims the leadership nor gives the vote to the ring.
+	// Checking is set if the heuristics are being run for this ring. Until the next [Checked]
+	// event, the node does not try to become the quorum disk's leader. If it already is the leader,
+	// it does not give the disk's vote to this ring.
 	Checking bool
 }
 
@@ -167,7 +168,7 @@ type blockState struct {
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first returned this content
-	trusted time.Duration // start of the read before that one
+	trusted time.Duration // start of the last read that did not return this content yet
 	changed bool          // the value is known to have been written recently
 }
 
@@ -220,8 +221,8 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 // Deadline returns the time at which the caller must send the next [Ticked] event. The
 // result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// After a ring change, a node keeps its old quorum until it learns whether the new ring has the
-	// disk's vote, so the wait has a deadline too.
+	// A node that is still waiting for the disk's vote after a ring change needs a deadline too,
+	// because it keeps the previous ring's quorum during that wait.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case !c.cast && !waits:
@@ -235,8 +236,8 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 }
 
 // earliestTakeover returns the earliest time at which a node of another partition can become the
-// leader. A claim must stay on the disk for 2D, and was written after the last read that did not
-// show it.
+// leader. That node must first write a claim to the leader block, and then wait for twice
+// maxIOTime. The wait cannot have begun before this node's last read that showed no such claim.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -367,7 +368,7 @@ func (c *Core) updateLeadership(started time.Duration) {
 		}
 		c.claimed = 0
 		c.leading, c.until = true, c.claimAt+c.cfg.leaseDuration()
-		c.emit(&Notice{Text: "became the leader of the disk"})
+		c.emit(&Notice{Text: "this node became the leader of the quorum disk"})
 		c.renew()
 	case c.leading:
 		switch {
@@ -440,7 +441,7 @@ func (c *Core) isOutnumbered() bool {
 // mayBeOutnumberedSoon reports whether nodes that have not noticed the split yet could form a
 // larger partition than this node's. If so, the leader waits before it uses the disk's vote.
 // Otherwise it could take quorum from those nodes and fence them, only to resign a moment later.
-// The wait is limited, so that the vote is still cast within [Config.Failover].
+// The wait is limited so that the vote is still cast within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -524,10 +525,15 @@ func (c *Core) decideVote() {
 	was := c.evicted
 	c.evicted = l.rec.Evicted.has(c.index)
 	if c.evicted && !was {
-		c.emit(&Notice{Warn: true, Text: "evicted by the leader of the disk", Args: []any{"node", l.rec.Node}})
+		c.emit(&Notice{
+			Warn: true,
+			Text: "the leader of the quorum disk evicted this node",
+			Args: []any{"node", l.rec.Node},
+		})
 	}
-	// Right after a merge, the leader block still describes the leader's previous ring. This node's
-	// absence from that ring does not mean that the leader refuses it the vote.
+	// Right after two partitions merge, the leader block still lists the members of the leader's
+	// previous ring. This node is missing from that list, but that does not mean that the leader
+	// has denied it the vote.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:

@@ -22,16 +22,17 @@
 //   - Every other node compares consecutive reads of the leader block. If the block has changed,
 //     the node trusts the leader for T from the start of the earlier read. The two reads must be
 //     less than 2D apart, because the change could be a delayed write from a former leader. The
-//     newer leader's claim was on the disk for 2D before that write, so the node has seen the claim
-//     and its higher term.
+//     current leader's claim was on the disk for 2D before any such write. A node that reads often
+//     enough has therefore seen the claim and its higher term number, and ignores the delayed write.
 //
 // All nodes therefore stop trusting a leader before the next leader takes over. A partly written
 // (torn) block fails its checksum and is attributed to no node. A disk that hangs or fails gives no
 // vote. Every node other than the leader notices such a failure within 2D.
 //
-// A leader steps down if its heuristics fail or if the disk shows a larger partition
-// than its own. After a split, it gives no vote to its new ring while the other nodes may
-// still form a larger partition, or before its heuristics have passed in that ring.
-// The leader also lists the nodes that have stopped writing their slots.
-// They are evicted and have no vote until the leader sees them write again.
+// A leader steps down if its heuristics fail or if the disk shows a larger partition than its own.
+// After a network split, the leader withholds the vote from its own new ring until two conditions
+// hold: the other nodes can no longer form a larger partition, and the leader's heuristics have
+// passed in the new ring. The leader also evicts nodes that have stopped writing their slots, by
+// listing them in the leader block. An evicted node has no vote until the leader sees it write
+// again.
 package disk

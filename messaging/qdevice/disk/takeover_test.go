@@ -37,8 +37,9 @@ func (w *simulation) runUntil(done func() bool) {
 	}
 }
 
-// A node keeps the quorum of its previous ring until it has the disk's answer for the new ring. It
-// must have that answer before another partition uses the vote.
+// After a ring change, a node keeps the quorum of its previous ring until it learns whether the new
+// ring has the disk's vote. The node must learn that it has lost the vote before another partition
+// uses the vote.
 func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		w.killLeaderOfHalf()
@@ -53,7 +54,8 @@ func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
 }
 
 // A dead leader's last write reaches the disk just before another partition's claim. A follower of
-// the dead leader sees that write, and then its disk hangs, so that it never sees the claim.
+// the dead leader sees that write, and then its disk hangs, so that it never sees the claim. The
+// follower must lose the vote before the other partition gets it.
 func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()

@@ -34,8 +34,8 @@ type Config struct {
 	// the vote every Timeout/2.
 	Timeout time.Duration
 	// The Checks field lists the heuristics. CheckEvery is the time between two runs, and
-	// CheckLimit is the timeout of a run. They also run after each membership change. If the list is
-	// empty, the heuristics count as passed.
+	// CheckLimit is the timeout of a run. The heuristics also run after each membership change. If
+	// the list is empty, the heuristics count as passed.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock
@@ -62,7 +62,8 @@ type Device struct {
 	ring messaging.RingID
 	vote *disk.Vote
 	// The checked channel carries the results of the heuristics. Each ring has its own channel, so
-	// that a run that began before a membership change cannot answer for the new ring.
+	// that the result of a run that began before a membership change is not applied to the new
+	// ring.
 	checked    chan bool
 	stopChecks context.CancelFunc
 }
@@ -109,7 +110,7 @@ func (d *Device) Observe(v engine.ArbiterView) {
 }
 
 // VoteExpired reports whether another partition may have taken over the disk. The result does not
-// depend on the device's timers, which are late after a pause.
+// depend on the device's timers, which fire late after the process has been paused.
 func (d *Device) VoteExpired() bool { return int64(d.cfg.Clock.Now()) >= d.expiry.Load() }
 
 // Run runs the device until ctx is done.
@@ -292,7 +293,8 @@ func (d *Device) useDisk(ctx context.Context) error {
 	return nil
 }
 
-// restartChecks cancels any run of the heuristics, and runs them now and then periodically.
+// restartChecks cancels any heuristics run in progress. It starts a new run immediately, and
+// repeats the run periodically.
 func (d *Device) restartChecks(ctx context.Context) {
 	if d.stopChecks != nil {
 		d.stopChecks()
