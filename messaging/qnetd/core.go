@@ -64,7 +64,7 @@ type sentVote struct {
 	seq     uint32
 	pending bool // not acknowledged yet
 	holds   bool // the client may believe that it has the vote
-	ever    bool // the client has taken part in a decision
+	ever    bool // the last-man-standing algorithm has considered this client at least once
 }
 
 // New creates a server that starts at time now.

@@ -35,8 +35,8 @@ func (k *cluster) byNode(id uint32) *client {
 }
 
 // earliestGrant returns the earliest time at which the server may grant its vote. Before that time,
-// another node may still be using a vote that it received earlier, possibly from before the server
-// restarted.
+// a disconnected node may still be using a vote that it received earlier, possibly before the
+// server restarted.
 func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.maxSilence())
@@ -135,9 +135,11 @@ func (r *clientReports) matches(other *clientReports) bool {
 
 // contenders returns the partitions that compete for the vote. They all have the same nodelist.
 //
-// A node that missed a change of the nodelist, or was removed from it, must neither get the vote nor
-// keep the cluster from getting it. The nodelist that counts is that of the nodes that had the vote
-// last. If that leaves partitions with different nodelists that could win, ok is false.
+// The reference nodelist is that of the nodes that last had the vote, and partitions with a
+// different nodelist are left out. A node that missed a change of the nodelist, or was removed from
+// it, therefore cannot get the vote or keep the other nodes from getting it. With ffsplit,
+// partitions with fewer than half of the nodes are left out too. The result ok is false if the
+// remaining partitions still have different nodelists.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)
 	active := slices.DeleteFunc(slices.Clone(parts), func(p *partition) bool { return !p.overlaps(k.granted) })

@@ -10,11 +10,11 @@
 // heuristics result. Once the reports within each partition agree, the algorithm (such
 // as [qnet.FFSplit] or [qnet.LMS]) picks the winning partition.
 //
-// The vote moves in two steps. First, every loser is notified and must either
-// acknowledge or stay silent for long enough to have dropped the vote itself. Then the
-// winners are notified. Two partitions therefore never have the vote at once, provided
-// that a client drops it within [SilentFactor] heartbeat intervals of its last answered
-// request.
+// The vote moves in two steps. First, the server withdraws the vote from every node outside the
+// winning partition. Each node that had the vote must either acknowledge the withdrawal, or stay
+// silent until its vote has expired. Then the server grants the vote to the winning partition. Two
+// partitions therefore never have the vote at once, provided that a client stops using the vote
+// within [SilentFactor] heartbeat intervals of its last answered request.
 //
 // Subpackage serve provides the sockets and TLS.
 package qnetd

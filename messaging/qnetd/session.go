@@ -149,7 +149,8 @@ func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	}
 	for _, other := range slices.Clone(k.clients) {
 		if other.node == m.NodeID && !other.isAuthenticated() {
-			c.notice(other, true, "client replaced", other.addr+" has no certificate, "+cl.addr+" has")
+			c.notice(other, true, "client replaced",
+				other.addr+" lacks the cluster's certificate, but "+cl.addr+" presented it")
 			c.close(other, "another client has the certificate of this cluster")
 		}
 	}
@@ -253,7 +254,7 @@ func (c *Core) warnIfNodelistDiffers(cl *client) {
 	for _, other := range cl.cluster.clients {
 		if len(other.reports.config) > 0 && !sameNodes(cl.reports.config, other.reports.config) {
 			c.notice(cl, true, "nodelists differ",
-				fmt.Sprintf("node %d has another nodelist, which can delay or prevent the vote: update or stop the outdated node", other.node))
+				fmt.Sprintf("node %d has a different nodelist, which can delay or prevent the vote: update or stop the outdated node", other.node))
 			return
 		}
 	}
