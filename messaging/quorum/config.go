@@ -40,9 +40,9 @@ type Config struct {
 	// same time.
 	WaitForAll bool
 	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it
-	// contains the tie breaker node. The tie breaker is chosen among the members of the last
-	// quorate view, and the earliest one in the TieBreakers list is picked. If that list is empty,
-	// the member with the lowest ID is picked, or the one with the highest ID if TieHighest is set.
+	// contains the tie breaker node. The tie breaker is the first node in the TieBreakers list that
+	// belonged to the last quorate membership. If the list is empty, the tie breaker is the node of
+	// that membership with the lowest ID, or with the highest ID if TieHighest is set.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
@@ -127,18 +127,18 @@ type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// These fields describe the sender's last quorate view. Tie is the view's tie breaker node, or
-	// 0 if there is none. Epoch is the view's ring number, or 0 if the sender has not been quorate
-	// since it started. Ring numbers increase even across restarts, so a larger Epoch means a more
-	// recent view.
+	// These fields describe the last membership in which the sender was quorate. Tie is that
+	// membership's tie breaker node, or 0 if there is none. Epoch is its ring number, or 0 if the
+	// sender has not been quorate since it started. Ring numbers increase even across restarts, so
+	// the node with the highest Epoch was quorate most recently.
 	Tie   messaging.NodeID
 	Epoch uint64
 	// Base is the number of the ring in which the expected votes were last lowered, or 0 if they
-	// never were. Once they have been lowered, a member's votes count only if it has been quorate
-	// in that ring or in a later one.
+	// never were. If Base is not 0, a member's votes count only if the member has been quorate in
+	// ring Base or in a later ring.
 	Base uint64
-	// The Memory field holds what the sender knows about the quorum rules. Nodes of older releases
-	// leave it nil, and use the Tie and Base fields instead.
+	// The Memory field holds what the sender knows about the quorum rules. Nodes that run an older
+	// Quorate release, which has no rules, leave it nil and use the Tie and Base fields instead.
 	Memory *Memory
 }
 

@@ -176,9 +176,9 @@ func (c *Core) Result() Result {
 	return r
 }
 
-// KeepsQuorum reports whether the current membership is quorate and would remain so if it were
-// reduced to the given members, none of which may have restarted since the membership was counted.
-// The quorum device's vote counts if this node has it for the newest ring.
+// KeepsQuorum reports whether the current membership is quorate and would stay quorate with only
+// the given members. The caller must not pass a member that has restarted since the votes were last
+// counted. The quorum device's vote counts if this node has it for the newest ring.
 func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 	if !c.quorate || !slices.Contains(stayed, c.cfg.Self) {
 		return false
@@ -191,7 +191,8 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// The member has confirmed a rule since it announced its memory, if not before.
+			// Mark the member as informed (see Memory.Informed), because its announced Memory may
+			// be outdated. By now, every member has confirmed a rule.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

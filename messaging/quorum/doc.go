@@ -17,5 +17,5 @@
 //
 // After a network split, a node keeps its old quorum view until it detects the split. Two
 // partitions may therefore both report quorum for a short time. Fencing makes that overlap safe. A
-// [Lease] does the same for programs that check quorum before they act.
+// [Lease] makes it safe for programs that check quorum before they act.
 package quorum

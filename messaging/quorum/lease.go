@@ -9,18 +9,19 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// A node's lease starts at the time when the node received the token for the second-to-last time.
-// The token has since made a full rotation, so every other member has received it after the lease
-// started. Any member can therefore be sure that all other leases have expired once one lease
-// length has passed since it last received the token. [Lease.Margin] is added to that wait to allow
+// A node's lease starts at the second-to-last time that the node received the token. The token has
+// made a full rotation since then, so every other member has received the token after the lease
+// started. To outlast the leases of all other members, a node therefore waits for one lease length
+// from the time at which it last received the token. [Lease.Margin] is added to that wait to allow
 // for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// The node keeps its quorum view for a while after it has left the view's ring. During that
-	// time, parted is true. The started field then holds the start of the lease on that ring, and
-	// the ended field holds the time at which the node last received the token.
+	// After a node leaves a ring, it keeps that ring's quorum view until a later ring's view
+	// replaces it. During that time, parted is true. The started field then holds the start of the
+	// lease on the old ring, and the ended field holds the time at which the node last received the
+	// token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
@@ -30,8 +31,8 @@ type Lease struct {
 	// and the late field holds the start of the lease on that ring.
 	gone, lateAlone bool
 	late            time.Duration
-	// This is the earliest time at which the node may act on its quorum. Until then, a member that
-	// has dropped out of the ring may still hold a valid lease.
+	// The act field is the earliest time at which the node may act on its quorum. Until then, a
+	// member that has dropped out of the ring may still hold a valid lease.
 	act time.Duration
 }
 
@@ -90,8 +91,9 @@ func (l *Lease) Part() {
 }
 
 // Install records that a new ring has been installed. It returns the earliest time at which the
-// node may act on that ring's quorum. Until then, members that were lost may still be active. They
-// may have been lost in an earlier ring change, as node 1 is in this example:
+// node may act on that ring's quorum. Until then, nodes that dropped out may still consider
+// themselves quorate. That includes nodes that dropped out in an earlier ring change, such as node
+// 1 in this example:
 //
 //  1. Nodes 2 and 3 lose contact with node 1 and with each other. Each is alone and
 //     inquorate.
@@ -128,13 +130,15 @@ func (l *Lease) View() {
 const SettledTokens = 2
 
 // Extend lets the tokens of the most recently installed ring renew the lease on the previous quorum
-// view, which stays in use until that ring has been synchronized. Without this, the nodes that wait
-// for the lease of a lost member would see their own leases expire first.
+// view, which stays in use until that ring has been synchronized. Synchronization waits for the
+// lease of any lost member to expire. Without Extend, the leases of the surviving nodes would
+// expire during that wait.
 //
-// The caller must know that the members that stayed with this node are a quorum (see
-// [Core.KeepsQuorum]). Any other quorate partition then contains one of those members, and that
-// member waits from its last token on this ring. An expired lease is not extended, because another
-// partition may have acted since.
+// The caller must first check that the members that stayed connected to this node have enough votes
+// for quorum (see [Core.KeepsQuorum]). Any other quorate partition must then contain one of those
+// members. That member waits for a full lease length after its last token on this ring, so the
+// extension is safe. An expired lease is not extended, because another partition may already have
+// acted on its own quorum.
 func (l *Lease) Extend(now time.Duration) {
 	if l.parted && !l.gone && l.Valid(now) {
 		l.started = max(l.started, l.before)

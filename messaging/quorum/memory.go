@@ -9,7 +9,7 @@ import "github.com/quorate/quorate/messaging"
 // node restarts.
 type Memory struct {
 	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
-	// newer proposed rule, which may already be in effect on other nodes.
+	// rule that has been proposed to replace it, and that may already be in effect on other nodes.
 	Rule, Next Rule
 	// The Informed flag is set once any rule has taken effect on the node since its daemon started.
 	// Until then, the node may be unaware of a rule that it confirmed before the restart.
@@ -19,7 +19,8 @@ type Memory struct {
 	Target uint32
 	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
-	// Mixed is true if the node's last quorate view included a node of an older release.
+	// Mixed is true if the node's last quorate membership included a node that runs an older
+	// Quorate release without rules.
 	Mixed bool
 }
 
@@ -32,12 +33,12 @@ func (in Info) isInformed() bool {
 	return in.Memory.Informed
 }
 
-// adoptLatestView takes over the expected votes and the wait_for_all state from the member that was
+// adoptLatestView copies the expected votes and the wait_for_all state from the member that was
 // quorate most recently. All members reach the same result.
 //
-// The quorate views of other members are ignored, because they may be stale. For example, a node
-// that was paused still considers itself quorate after the other nodes have formed a ring without
-// it.
+// Other members that claim to be quorate are ignored, because their claims may be stale. For
+// example, a node that was paused still considers itself quorate after the other nodes have formed
+// a ring without it.
 func (c *Core) adoptLatestView(latest Info) {
 	waits, expected := true, latest.Expected
 	c.target = 0

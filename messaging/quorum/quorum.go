@@ -40,9 +40,9 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// olderTie is the tie breaker according to the nodes that run an older release. It is taken
-	// from the members' most recent quorate view, and is 0 if that view had no such nodes. It is
-	// reset to 0 once the current view is quorate.
+	// olderTie is the tie breaker node that was chosen by nodes of an older Quorate release without
+	// rules. It comes from the latest quorate membership that any member remembers, and is 0 if
+	// that membership had no such nodes. It is reset to 0 once the current membership is quorate.
 	olderTie messaging.NodeID
 
 	accepted bool // the rules, or an administrator, allow this membership to be quorate
@@ -153,14 +153,15 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// A restarted member may have forgotten that it agreed to lower the expected votes in another
-	// partition, so it is safer to ignore its votes. That is possible only with wait_for_all.
-	// Without that option, a cluster must become quorate as soon as a majority of its nodes have
-	// started, so the votes of freshly started nodes have to count.
+	// Ignore the votes of restarted members if the expected votes can shrink and wait_for_all is
+	// set. A restarted member may have forgotten that it agreed to lower the expected votes in
+	// another partition. Without wait_for_all, those votes have to count, because the cluster must
+	// become quorate as soon as a majority of its nodes have started.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
-	// A membership without quorum makes wait_for_all apply again. That does not include a membership
-	// in which other members are quorate, and this node only has yet to receive the device's vote.
+	// wait_for_all applies again after a membership without quorum. There is one exception: other
+	// members already have the quorum device's vote and are quorate, and this node is still waiting
+	// for that vote.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = latest.Base
@@ -194,7 +195,8 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
 		// A member that missed a reload and applies it later creates a rule that no other member
-		// has. Adopt that rule, so that the proposing node learns of it and proposes a replacement.
+		// has. Every member adopts that rule, so that the member that makes proposals (see
+		// proposeIfNeeded) learns of it and proposes a replacement.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {

@@ -43,9 +43,9 @@ func (c *Core) SetExpected(v uint32) []Action {
 }
 
 // setExpected applies the expected votes that an administrator has chosen. If the new value is
-// lower than the old one, or equals the votes present, the administrator is taken to confirm that
-// the absent nodes are down. The current membership then no longer has to satisfy the quorum rules
-// (see [Rule]).
+// lower than the old one, or equals the votes present, the request counts as the administrator's
+// confirmation that the absent nodes are down. The current membership then no longer has to satisfy
+// the quorum rules (see [Rule]).
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -123,11 +123,12 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
-	// A reload that gives a node several votes disables last_man_standing. Running nodes must
-	// disable the option too. It is safe only if restarted nodes wait for all other nodes, and with
-	// the new configuration they no longer do.
+	// Disable last_man_standing if the new configuration disables it, as happens when a node gets
+	// more than one vote. The option is safe only if a restarted node waits for all other nodes,
+	// and a node that restarts with the new configuration no longer waits.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
-	// auto_tie_breaker may have been disabled only because the number of votes was odd.
+	// Enable auto_tie_breaker if the new configuration allows it. Normalize may have disabled the
+	// option earlier, because the number of votes was odd.
 	c.cfg.AutoTieBreaker = c.cfg.AutoTieBreaker || cfg.AutoTieBreaker
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
@@ -147,10 +148,10 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 // a mixture of old and new votes could add up to more than the expected votes, and would then raise
 // the expected votes.
 //
-// Some members may miss the reload and keep the old votes. Until all members have confirmed the new
-// votes, a [Rule] therefore requires later memberships to be quorate under the old votes too. The
-// same is required of the current membership if it is inquorate, because another partition may have
-// quorum.
+// Some members may miss the reload and keep the old votes. The method therefore stores the old
+// votes in a [Rule]. Until all members have confirmed the new votes, any later membership must have
+// quorum under both the old and the new votes. So must the current membership if it is inquorate
+// now, because another partition may have quorum.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

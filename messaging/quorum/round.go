@@ -21,11 +21,11 @@ type round struct {
 	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet
 	unconfirmed []messaging.NodeID // members that have not confirmed the delivered proposal
-	uninformed  bool               // some member is not informed (see Memory.Informed)
+	uninformed  bool               // some member may have forgotten a rule in a restart (see Memory.Informed)
 }
 
 // The participants method returns the members that must confirm a proposed rule. It omits members
-// that run an older release, because they never send confirmations.
+// that run an older Quorate release without rules, because they never send confirmations.
 func (c *Core) participants() []messaging.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Memory == nil })
 }
@@ -150,7 +150,7 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 
 // The Left method records that nodes have announced a clean shutdown. With allow_downscale, their
 // votes will be subtracted from the expected votes if this node is quorate. The subtraction is
-// delayed until the next membership has proved quorate under the old expected votes.
+// delayed until the next membership, which must first be quorate with the old expected votes.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || !c.quorate {
 		return nil

@@ -83,9 +83,9 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 }
 
 // The satisfies method reports whether the current members have enough votes under a quorum rule.
-// They need more than half of the rule's expected votes, or exactly half and the tie breaker node.
-// In the second case, the votes of nodes that may have forgotten a rule in a restart are never
-// counted.
+// They need either a majority of the rule's expected votes, or exactly half of them plus the tie
+// breaker node. A restarted node may have forgotten a rule (see Memory.Informed). Its votes never
+// count toward an exact half, and count toward a majority only if informedOnly is false.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -137,10 +137,11 @@ func (c *Core) fullVotes() uint32 {
 }
 
 // hasTieBreaker reports whether a rule's tie breaker node is in this partition. A tie breaker that
-// has restarted is ignored, because it may have won a tie for the other half before the restart.
+// has restarted is ignored, because it may have made the other half of the cluster quorate before
+// the restart.
 //
-// Nodes of older releases choose a new tie breaker without proposing a rule. If they have chosen
-// one, that node must be in the partition too.
+// Nodes that run an older Quorate release choose a new tie breaker without proposing a rule. If
+// they have chosen one, that node must be in the partition too.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false
@@ -152,9 +153,9 @@ func (c *Core) hasTieBreaker(r Rule) bool {
 //
 // Quorate avoids two behaviors of corosync that can make two partitions quorate at once. First,
 // corosync rounds down when it halves an odd number of votes. Second, each corosync node uses the
-// tie breaker that it remembers, which may be outdated. For example, node 1 is cut off from a
-// four-node cluster, and node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3 and joins
-// node 1, which still considers itself the tie breaker.
+// tie breaker that it remembers, which may be outdated. For example, node 1 loses contact with the
+// rest of a four-node cluster, and node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3
+// and joins node 1, which still considers itself the tie breaker.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }

@@ -37,10 +37,10 @@ func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	}
 }
 
-// Node 4 runs this release, and nodes 1, 2 and 3 run an older one. Node 1, the tie breaker, is cut
-// off. Nodes 2 and 3 immediately make node 2 the tie breaker. Node 4 is then cut off too, before it
-// can propose the new tie breaker, and joins node 1. Nodes 1 and 4 must not be quorate, because
-// nodes 2 and 3 are.
+// Node 4 runs this release, and nodes 1, 2 and 3 run an older one. Node 1, the tie breaker, is
+// partitioned from the others. Nodes 2 and 3 immediately make node 2 the tie breaker. Node 4 then
+// loses contact with nodes 2 and 3 before it can propose the new tie breaker, and joins node 1.
+// Nodes 1 and 4 must not be quorate, because nodes 2 and 3 are.
 func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
@@ -81,9 +81,9 @@ func weighted(self messaging.NodeID, votes ...uint32) Config {
 	return cfg
 }
 
-// A reload moves two votes from node 3 to node 1, and node 3 is cut off during the change. The test
-// tries each possible moment for that: before the reload, before the proposal, and before each of
-// the three confirmations.
+// A reload moves two votes from node 3 to node 1, and node 3 is partitioned from the others during
+// the change. The test tries each possible moment for that: before the reload, before the proposal,
+// and before each of the three confirmations.
 func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	const messages = 5
 	for received := range messages + 1 {
