@@ -16,7 +16,7 @@ import (
 // A method describes a call that changes a state machine.
 type method struct {
 	name string
-	f    any // a method expression; a leading time argument is the record's time
+	f    any // a method expression; if its first argument is a time, the record's timestamp supplies it
 }
 
 // methods lists all recorded calls. A record identifies its call by the index in this
