@@ -6,14 +6,13 @@
 //
 // # Rounds
 //
-// The node that is asked to reload (the origin) reads its configuration file and
-// multicasts Prepare with the file's cluster-wide settings. When Prepare is delivered,
-// each member reads and validates its own file and multicasts a Vote with the digest of
-// its settings and any errors. The round is decided when the last vote is delivered.
-// All members count the same votes at the same point in the total order, so no third
-// message is needed, and a crash of the origin leaves no member in doubt. If all files
-// are valid and equal, every member emits [Commit]. Otherwise every member emits
-// [Drop], and the origin's answer lists each node's errors.
+// The node that is asked to reload (the origin) reads its configuration file and multicasts Prepare
+// with the file's cluster-wide settings. When Prepare is delivered, each member reads and validates
+// its own file and multicasts a Vote with the digest of its settings and any errors. The round is
+// decided when the last vote is delivered. All members count the same votes at the same point in
+// the total order, so no third message is needed, and every member learns the outcome even if the
+// origin crashes. If all files are valid and equal, every member emits [Commit]. Otherwise every
+// member emits [Drop], and the origin's answer lists each node's errors.
 //
 // Before it votes, a node prepares everything that the others will rely on, such as
 // accepting a new key or listening on a new address. A commit therefore proves that all
