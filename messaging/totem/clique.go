@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Two nodes cannot share a ring if one cannot hear the other, even if both can hear all
-// other nodes. A rule must decide which of the two stays. Without one, the first node to
-// complain would stay, the other would rejoin through a common neighbor, and the ring
+// Two nodes cannot share a ring if one cannot hear the other, even if both can hear all other
+// nodes. A rule must decide which of the two stays. Without a rule, the first node to report the
+// fault would stay. The other node would then rejoin through a member that hears both, and the ring
 // would be re-formed forever.
 //
 // To decide, nodes list the peers that they cannot hear in their JOIN and merge detect packets. A
@@ -181,9 +181,9 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 }
 
 // tryAdmit decides whether to admit a joining node together with the other members of that node's
-// ring. It returns true if the result is a better ring, which means a larger ring, or a ring of
-// equal size with lower node IDs. In that case, it marks the current members that do not fit into
-// the better ring as failed.
+// ring. It returns true if admitting them gives a better ring, which means a larger ring, or a ring
+// of equal size with lower node IDs. In that case, it marks the current members that do not fit
+// into the better ring as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true

@@ -75,7 +75,7 @@ type Core struct {
 	aruCount  int           // consecutive tokens whose Aru (all received up to) was stuck at this node's value
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
-	takesTurn bool          // another node sent exactly one packet between this node's last two packets
+	takesTurn bool          // senders alternate: another node sent exactly one packet between this node's last two
 	spoke     time.Duration // when this node last sent a message
 	stayEnd   time.Duration // deadline for keeping the token between messages
 	held      bool          // the token is held, here or by another node

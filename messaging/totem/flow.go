@@ -5,9 +5,9 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// flow holds a node's flow control state. The token carries the totals of all nodes for
-// one rotation. At each token visit, a node replaces its previous contribution to those
-// totals with its current one.
+// flow holds a node's flow control state. The token carries two totals over all nodes: the packets
+// sent in the last rotation, and the packets still queued. At each token visit, a node replaces its
+// previous contribution to those totals with its current one.
 type flow struct {
 	sent     int  // packets sent in the last visit, or so far in this one
 	again    bool // packets were already sent in this visit

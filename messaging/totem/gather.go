@@ -151,10 +151,11 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// The sender was not in this node's last ring, but claims that members of that ring have
-		// failed. A misinformed newcomer must not be able to evict members, so its claim counts
-		// only if dropping them gives a better ring. That is not the case here. The newcomer would
-		// keep repeating its claim, so leave the newcomer out of the ring for now.
+		// Leave the sender out of the ring for now. It is a newcomer, but claims that members of
+		// this node's last ring have failed. A misinformed newcomer must not be able to evict
+		// members, so such a claim is accepted only if dropping those members gives a better ring
+		// (see shouldDropMembers). This claim was rejected, and the newcomer would keep repeating
+		// it.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -194,8 +195,8 @@ func (c *Core) checkConsensus() {
 
 // onConsensusTimeout marks the nodes that have not agreed to the membership as failed, and restarts
 // the membership negotiation. There is one exception. If all nodes have agreed and only the commit
-// token is missing, the method first waits one more token timeout. When that wait expires, the
-// method is called with the parameter named again set to true.
+// token is missing, the method first waits one more token timeout. The again parameter is true for
+// the call that follows that extra wait.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return

@@ -157,9 +157,9 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 		s = c.next
 	default:
 		// This data packet is from another ring, but it must not trigger a merge. The packet may be
-		// stale. Its sender may also be reachable while the other ring's representative is not, and
-		// a merge needs the representative. Only the representative's announcement triggers a
-		// merge; see sendMergeDetect.
+		// stale. In addition, a merge needs the other ring's representative (its member with the
+		// lowest ID), which may be unreachable even though the packet's sender is reachable. Only
+		// the representative's announcement triggers a merge; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

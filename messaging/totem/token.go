@@ -100,9 +100,11 @@ func (c *Core) acceptToken(t *wire.Token) {
 // Two nodes may send alternately, as with a request and its acknowledgement. The node that did not
 // send last is then likely to send next, so that node is the first to keep the token.
 //
-// Every other node forwards the token, but notes that some node may keep it. Such a node must
-// request the token when it wants to send. If only one node is sending (see Core.isSoleSender),
-// that node keeps the token without waiting for the ring to become idle.
+// Normally the token is kept only once the ring is idle. A node that is the only sender (see
+// Core.isSoleSender) keeps the token without waiting for that.
+//
+// A node that forwards the token remembers that another node may keep it. Before the forwarding
+// node can send, it must ask for the token (see Core.cancelHold).
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -402,8 +404,8 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Note whether the next nodes may hold the token. They may if no message has been sent on this
-	// ring yet, or if the ring has only just become idle.
+	// Record whether another node may now hold the token. That is possible if no message has been
+	// sent on this ring yet, or if the ring has only just become idle.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
