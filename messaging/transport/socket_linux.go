@@ -44,8 +44,9 @@ func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	return net.FilePacketConn(f)
 }
 
-// reuseUDP turns the socket of a previous process into a connection, and closes the file. It
-// discards the queued packets, which say nothing about who is alive now.
+// reuseUDP creates a connection from a socket that was inherited from the daemon's previous run,
+// and closes the file. It discards any queued packets, because they are old and do not prove that
+// their senders are still alive.
 func reuseUDP(f *os.File, at netip.AddrPort, dscp int) (net.PacketConn, error) {
 	defer func() { _ = f.Close() }() // the connection has its own copy of the descriptor
 	fd := int(f.Fd())

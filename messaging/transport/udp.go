@@ -169,8 +169,9 @@ type packetRun struct {
 }
 
 // Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay in order
-// and are sent together, so that the kernel can process them as one. The destination of the batch's
-// last datagram is served last. That datagram may be a token, which must not overtake the data.
+// and are sent together, so that the kernel can process them as one. The batch's last datagram may
+// be a token, which must not overtake the data. Send therefore transmits to that datagram's
+// destination after all other destinations.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
