@@ -139,7 +139,7 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	if rep.remote != nil {
 		switch holder := rep.remote.CurrentNode(); {
 		case host == nil || !host.Remote || s.of[host.Connection] == nil:
-		case holder != nil && s.runsUnattended(host):
+		case holder != nil && isStranded(host) && s.runsUnattended(host):
 			// The host has no connection to follow, and the replica's own connection still works.
 			rep.remote.adjustScore(holder, infinity, s.cause(CauseContainer, "", rep.container))
 		default:

@@ -9,17 +9,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles remote and guest nodes that have no connection, and get none, because the connection is
-// unmanaged. The resources on such a node keep running, so their dependents keep running too. No dependent is
+// This file handles remote and guest nodes that are left without a connection although nothing has failed. The
+// unmanaged resources on such a node keep running, so their dependents keep running too. No dependent is
 // started or promoted, because nothing confirms that the node's history is still true.
 //
 // Pacemaker stops the dependents. For compatibility, so does the scheduler for a CIB that comes from Pacemaker.
 
-// runsUnattended reports whether n is a remote or guest node that has not failed, but whose unmanaged connection
-// has no working holder.
+// runsUnattended reports whether n is a remote or guest node that has not failed, but whose connection is
+// stopped, is about to stop, or is unmanaged and has no working holder.
 func (s *scheduler) runsUnattended(n *node) bool {
 	conn := n.Connection
-	if conn == nil || conn.Any(status.Managed|status.Failed) || n.Unclean || n.RemoteReset || n.RemoteFenced {
+	if conn == nil || conn.Is(status.Failed) || n.Reconnecting || n.Unclean || n.RemoteReset || n.RemoteFenced {
 		return false
 	}
 	if l := conn.Launcher; l != nil {
@@ -28,7 +28,8 @@ func (s *scheduler) runsUnattended(n *node) bool {
 			return false
 		}
 	}
-	return isStranded(n) && s.c.IsRunByQuorate()
+	stops := conn.Is(status.Managed) && (len(conn.ActiveOn) == 0 || conn.NextRole == status.RoleStopped)
+	return (stops || isStranded(n)) && s.c.IsRunByQuorate()
 }
 
 // keepsRoleUnattended reports whether a start or promotion merely stands for a role that an unmanaged resource
@@ -61,10 +62,10 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 	}
 }
 
-// isOnlyProvidedBy reports whether r is a primitive on the unattended node n for which no instance on a reachable
-// node stands in.
+// isOnlyProvidedBy reports whether r is an unmanaged primitive on the unattended node n for which no instance on a
+// reachable node stands in.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
-	if r.Variant != status.Primitive || !r.activeOn(n) {
+	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
 		return false
 	}
 	role := status.RoleStarted
