@@ -191,9 +191,9 @@ func (t *transitions) onUnexpectedResult(what string, e event) {
 	}
 	// A monitor fails at most once per interval, so only short intervals need backoff.
 	repeatedFailure := e.failed() && !e.isActiveProbe() && history.Millis(e.interval) < time.Second
-	// A node stops a remote connection on its own when another node takes over the remote
-	// node. Such stops need backoff. Otherwise, if fencing is disabled, the two sides of a
-	// partition would take the connection from each other in a tight loop.
+	// A cluster node stops its connection to a remote node without a request if another cluster node takes over that
+	// remote node. Such stops need backoff. Otherwise, if fencing is disabled, the two sides of a network split would
+	// take the connection from each other in a tight loop.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)

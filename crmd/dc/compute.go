@@ -106,7 +106,7 @@ func (t *transitions) blockedBy() string {
 	case graceLeft(t.Cluster) > 0:
 		return "waiting for a controller to restart"
 	case isolationWaitLeft(t.Cluster) > 0:
-		return "a node that is cut off may be stopping its resources"
+		return "an isolated node may still be stopping its resources"
 	case t.startupWaitLeft() > 0:
 		return "nodes are still starting"
 	case isQuorumBehind(t.Cluster):

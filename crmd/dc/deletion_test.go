@@ -14,7 +14,7 @@ import (
 // After a merge or a failed write of dc-uuid, the CIB can briefly name another DC. This DC's deletions then report
 // success but have no effect. The DC must not admit a rebooted node while the node's old "terminate" attribute is
 // still in the CIB.
-func TestNodeIsNotAdmittedUntilItsOldAttributesAreErased(t *testing.T) {
+func TestJoinWaitsForDeletionOfOldAttributes(t *testing.T) {
 	for dc, erased := range map[string]bool{"1": true, "3": false} {
 		d := controllerWith(t, `<node_state id="2" uname="node2"><transient_attributes id="2"><instance_attributes id="status-2">`+
 			`<nvpair id="status-2-terminate" name="terminate" value="true"/></instance_attributes></transient_attributes></node_state>`)

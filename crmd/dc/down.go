@@ -76,8 +76,8 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	return len(devices) > 0
 }
 
-// recordCutOffs adds the cut_off attribute to the state of each cut-off node that lacks it. A DC of an earlier
-// release does not write that attribute.
+// recordCutOffs sets the cut_off attribute in the node_state of each node that was fenced from storage or the network
+// and still needs unfencing. A DC of an earlier release does not write that attribute.
 func (s *nodeStates) recordCutOffs() {
 	for _, n := range s.Peers.All() {
 		isRecorded := document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true"
@@ -87,7 +87,7 @@ func (s *nodeStates) recordCutOffs() {
 	}
 }
 
-// clearCutOff records in the CIB that a node which was cut off has been unfenced.
+// clearCutOff resets a node's cut_off attribute in the CIB after the node has been unfenced.
 func (s *nodeStates) clearCutOff(n *peer.Node) {
 	if n != nil && document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true" {
 		s.writer.writeStatus("unfencing of "+n.Name, document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "false"))

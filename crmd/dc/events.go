@@ -84,7 +84,7 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 	d.states.syncNodeStates()
 }
 
-// MemberLeft handles a controller that left the group.
+// MemberLeft handles a controller that left the controllers' process group.
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {

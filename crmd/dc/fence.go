@@ -138,7 +138,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		return
 	}
 	if action != "on" && n != nil && f.states.dropFenceDevices(n) {
-		f.transitions.invalidate("the fence devices of " + target + " stopped with it")
+		f.transitions.invalidate("the fence devices on " + target + " stopped when the node shut down")
 		f.transitions.skipAction(a)
 		return
 	}
@@ -159,8 +159,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
 		Timeout: f.Options.Duration("stonith-timeout"), Delay: delayOf(a), Epoch: f.Fences.Epoch(),
 		IfAbsent: action != "on" && n != nil && (!n.Online() || f.Record(n).Is(nodes.CrashLooping)),
-		// The request is dropped if its condition ceases to hold. If there is another reason to fence the node, the
-		// next plan requests the fencing again.
+		// The request is dropped if the node returns (IfAbsent) or quorum returns (IfNoQuorum). If there is another
+		// reason to fence the node, the next plan requests the fencing again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
 }
@@ -315,8 +315,8 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
 	if e.Abandoned || e.Withdrawn() {
-		// During a merge, another DC may abandon a request of this DC. The log accepts no second result for that
-		// request, so the graph must not keep waiting for one.
+		// While two partitions merge, the other DC may mark a request of this DC as abandoned. The fencing log accepts
+		// no second result for that request, so the graph must not keep waiting for one.
 		f.onInconclusiveFencing(e)
 		return
 	}
@@ -376,7 +376,7 @@ func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	}
 }
 
-// onNonPeerFenced handles the successful fencing of a target that the ring does not know.
+// onNonPeerFenced handles the successful fencing of a target that is not a known cluster node, such as a remote node.
 func (f *fencer) onNonPeerFenced(e fencing.Event) {
 	switch name, confirm := f.Remote(e.Target), f.transitions.confirmFencingLater(e); {
 	case name != "":

@@ -29,7 +29,7 @@ type fencer struct {
 	coordinator   *fencing.Coordinator
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
 	unfenceIDs    map[string]string // for each lowercase target, the ID of the request for its latest unfencing action
-	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
+	cutOffTargets []string          // nodes whose storage access an unfinished fencing has already revoked
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 }

@@ -83,7 +83,7 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
-		t.schedule("the actions that held back resources have ended")
+		t.schedule("the running actions that delayed new actions have ended")
 	}
 	if !r.lost {
 		t.Emit(step.Confirm{Confirm: transition.Confirm{ActionID: id, Failed: failed, CanFail: canFail, Quiet: quiet}})

@@ -22,8 +22,8 @@ import (
 // made it. The same holds for node removals and attribute updates.
 //
 // The write that sets dc-uuid can be late too. It must not replace a DC that has remained in its role or has been
-// elected again. Each DC therefore keeps a stamp in its node_state, and changes the stamp with each election that it
-// wins and with each new ring. The write applies only if the previous DC's stamp is unchanged.
+// elected again. Each DC therefore keeps a "stamp" in its node_state: a value that changes with each election that the
+// DC wins and with each new ring. A write of dc-uuid applies only if the previous DC's stamp is unchanged.
 
 // stampAttr is the attribute of a DC's node_state that holds its stamp.
 const stampAttr = "dc-stamp"
@@ -88,8 +88,8 @@ func (w *writer) checkDeletion(what string, v cib.Version, err error, then func(
 	})
 }
 
-// setAttr changes a node attribute on behalf of the DC. The CIB refuses most such updates if it names another DC. The
-// callback then gets an error. If there is no callback, the update is retried as long as this node remains the DC.
+// setAttr changes a node attribute on behalf of the DC. The CIB refuses most such updates if dc-uuid names another DC.
+// The callback then gets an error. If there is no callback, the update is retried as long as this node remains the DC.
 func (w *writer) setAttr(up cib.AttrUpdate, then func(cib.Version, error)) {
 	if !recordsIncident(up) {
 		up.IfDC = w.UUID()

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their own
-// resources. A DC without quorum does not wait, because its own partition must stop. If fencing
-// is enabled, the DC waits for the fencing instead.
+// isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their resources. A node is isolated
+// if it may be running in a partition without quorum. A DC without quorum does not wait, because its own partition must
+// stop. If fencing is enabled, the DC waits for the fencing instead.
 func isolationWaitLeft(v *view.Cluster) time.Duration {
 	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
@@ -68,8 +68,8 @@ func estimateStops(state *etree.Element) time.Duration {
 }
 
 const (
-	// legacyIsolationWait is the minimum wait for an isolated node that runs the first release.
-	// Such a node elects its own DC and runs the scheduler before it stops anything.
+	// legacyIsolationWait is the minimum wait for an isolated node that runs Quorate's first release. Such a node
+	// elects its own DC and runs the scheduler before it stops anything.
 	legacyIsolationWait = 500 * time.Millisecond
 	// stopOverhead allows for recording a stop and starting its agent.
 	stopOverhead = 40 * time.Millisecond

@@ -145,8 +145,8 @@ func whyIncompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The member has written its own history, but the DC has also written an older one on the member's behalf.
-		// The DC's write may have come last, so the member must join again.
+		// The member has written its operation history, but the DC has also written an older copy on the member's
+		// behalf. The DC's write may have overwritten the member's, so the member must join again.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return

@@ -19,8 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The joins type runs the join protocol, which admits the controllers of the group as
-// members.
+// The joins type runs the join protocol, which admits the controllers in the process group as cluster members.
 type joins struct {
 	*view.Cluster
 	states      joinStates
@@ -167,7 +166,7 @@ func (j *joins) isFirstRelease(m messaging.MemberID) bool {
 	return known && speaks.Max < 2
 }
 
-// forgetMember drops all state of a member that has left the group.
+// forgetMember drops all state of a member that has left the process group.
 func (j *joins) forgetMember(m messaging.MemberID) {
 	j.round.Remove(m)
 	delete(j.late, m)

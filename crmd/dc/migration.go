@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// If the source of a live migration is lost, the resource can arrive on the target at any
-// time until the source is fenced, even after a stop on the target. The fencing then
-// erases the only record of the migration. The DC therefore deletes the resource's history
-// on the target. The scheduler then probes the resource there before starting it anywhere.
+// If the source node of a live migration is lost, the resource can arrive on the target at any time until the source is
+// fenced, even after a stop on the target. The fencing then erases the only record of the migration. The DC therefore
+// deletes the resource's history on the target. This makes the scheduler probe the resource on the target before
+// starting it anywhere.
 //
 // If fencing is disabled, the scheduler ignores the history of an absent source. The DC then
 // has the target probed as soon as it stops waiting for the source.
@@ -38,8 +38,8 @@ type migration struct {
 	resource string
 	source   string // node UUID
 	target   string // node name
-	fenced   bool   // the source has been fenced or written off, or has lost its record of the migration
-	listed   bool   // the source's unprobedAttr has the migration
+	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
+	listed   bool   // the migration is listed in the source's unprobedAttr
 }
 
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
@@ -148,7 +148,7 @@ func (s *nodeStates) findErasedMigrations() {
 			unfinished = append(unfinished, m)
 		case record != nil && !isLast && s.targetHistorySuffices(m, record):
 			// The migration is over: the source has run a later operation, and the scheduler can rely on the target's
-			// history. The later operation alone would not prove it.
+			// history. The later operation alone would not prove that the migration is over.
 		case record == nil, s.isWrittenOff(m.source):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestNextDCProbesMigrationTargetAfterSourceFencing(t *testing.T) {
+func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	const (
 		target = `<node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="vm">` +
 			`<lrm_rsc_op id="vm_last_0" operation="stop" call-id="5" rc-code="0" op-status="0"/>` +

@@ -16,11 +16,11 @@ import (
 // away, it plans as if it had no quorum and no-quorum-policy were "freeze". Healthy resources then keep running. The
 // DC can still stop a resource after a failure, a shutdown request or the loss of a ticket.
 
-// followCIBCheck requests a new plan when the DC begins or ceases to distrust its CIB.
+// followCIBCheck requests a new plan when the DC's CIB becomes possibly outdated, or is known to be current again.
 func (t *transitions) followCIBCheck() {
 	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
 		t.distrusted = distrusts
-		t.invalidate("the CIB is no longer, or again, known to be current")
+		t.invalidate("the DC's CIB may be outdated, or is known to be current again")
 	}
 }
 

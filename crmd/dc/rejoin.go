@@ -11,8 +11,8 @@ import (
 )
 
 // recoverErasedHistories makes a member join again if the history that it reported has been erased from the CIB. This
-// can happen to a node that was only cut off by its fencing: the node may rejoin before the DC's deletion of its
-// history reaches the CIB.
+// can happen to a node that was fenced from storage but kept running: the node may rejoin before the DC's deletion of
+// its history reaches the CIB.
 func (j *joins) recoverErasedHistories(diffs []view.Difference) {
 	for _, diff := range diffs {
 		n := j.Peers.ByUUID(diff.UUID)

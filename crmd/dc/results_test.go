@@ -31,7 +31,9 @@ func TestUnexpectedProbeResultFailsDespiteOnFailIgnore(t *testing.T) {
 	}
 }
 
-func TestFailedRoleChangeLeavesRoleUncertainUnlessIgnored(t *testing.T) {
+// After a failed promotion, demotion or stop, it is uncertain whether the resource is promoted. The exception is a
+// demotion or stop with on-fail=ignore.
+func TestFailedRoleChangeLeavesRoleUncertain(t *testing.T) {
 	for _, tc := range []struct {
 		task, rc, onFail string
 		open             bool

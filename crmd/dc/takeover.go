@@ -10,20 +10,23 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// A watchdog does not reset an idle node, so such a node keeps its status section although the other nodes have fenced
-// it. That is normally harmless: the node can regain quorum only together with a node that has a newer CIB. With a
-// quorum device, however, it can regain quorum alone. Its status section may then show a node as down that has taken
-// over all resources in the meantime.
+// This file handles a DC whose status section may be outdated because other nodes ran the cluster without it.
 //
-// The other nodes may also have started resources on a remote node, which keeps running them when those nodes are
-// fenced or reboot. That needs no quorum device, because a reboot destroys the newer status section.
+// A watchdog does not reset a node that runs no resources. Such a node therefore keeps its old status section after the
+// other nodes have fenced it. That is normally harmless, because the node can regain quorum only together with a node
+// that has a more recent CIB. With a quorum device, however, the node can regain quorum alone. Its status section may
+// then show a peer as down, although that peer has taken over all resources in the meantime.
+//
+// The other nodes may also have started resources on a remote node. The remote node keeps running those resources when
+// the other nodes are fenced or reboot. This case does not need a quorum device, because the reboot destroys the only
+// status section that shows the resources.
 
-// DoubtAbsentNodes records that absent nodes may have had quorum and fenced this partition by its watchdogs. The
-// next plan with quorum then does not rely on what the CIB says about those nodes and about remote nodes.
+// DoubtAbsentNodes records that the absent nodes may have had quorum and may have used watchdog fencing against this
+// partition. The next plan with quorum then does not rely on what the CIB says about absent nodes and remote nodes.
 func (d *Controller) DoubtAbsentNodes() { d.transitions.doubtsAbsent = true }
 
-// dropDoubtedStatus removes what may be outdated from the status section, if the DC has been told to doubt absent
-// nodes. It reports whether it has found anything. The scheduler must not run until it finds nothing.
+// dropDoubtedStatus removes possibly outdated entries from the status section after a call of
+// [Controller.DoubtAbsentNodes]. It reports whether it has found any. The scheduler must not run until none are left.
 func (t *transitions) dropDoubtedStatus() bool {
 	if !t.doubtsAbsent || !t.Quorum.Quorate {
 		return false
@@ -49,7 +52,7 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 			}
 		case t.AbsentNodesCanGetQuorum(): // Otherwise a CIB merge has removed the entry if it was outdated.
 			found = true
-			t.Log(step.Warn, "forgot that a remote node was idle, because a node with the quorum device's vote may have used it", "node", name)
+			t.Log(step.Warn, "deleting the state of an idle remote node because a node with the quorum device's vote may have started resources on it", "node", name)
 			t.Nodes.Distrust() // The node's record must follow the CIB, or the DC would restore the entry.
 			t.writer.deleteStatus(name, "/cib/status/node_state[@id='"+name+"']", nil)
 		}
@@ -57,7 +60,8 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 	return found
 }
 
-// markDoubtedNodesLost marks absent nodes that the CIB shows as down as lost, and reports whether it has found any.
+// markDoubtedNodesLost finds the absent nodes that the CIB shows as down, but that may have had quorum through a quorum
+// device. It marks them as lost, and reports whether it has found any.
 func (t *transitions) markDoubtedNodesLost() (found bool) {
 	for _, n := range t.Peers.All() {
 		id := n.UUID()
@@ -66,11 +70,12 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 			continue
 		}
 		found = true
-		t.Log(step.Warn, "a node that was down now counts as lost, because it may have had the quorum device's vote", "node", n.Name)
+		t.Log(step.Warn, "treating a stopped node as lost because it may have been running with the quorum device's vote", "node", n.Name)
 		t.Nodes.Distrust() // The node's record must follow the CIB, or the DC would mark the node as down again.
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {
-			// A history without an armed watchdog would mean that a watchdog cannot fence the node.
+			// Delete the history. A node that has a history but no record of an armed watchdog cannot be fenced by a
+			// watchdog.
 			t.writer.deleteStatus(id, view.StatePath(id, "lrm"), nil)
 		}
 	}

@@ -49,7 +49,7 @@ type transitions struct {
 	concurrent *run       // the transition that was running when the scheduler run began, or nil
 
 	settled    bool // some DC has run the scheduler since the cluster started
-	distrusted bool // the DC distrusted its CIB at the last check
+	distrusted bool // at the last check, the DC's CIB was possibly outdated
 	released   bool // this node was told to shut down, so it makes no more decisions
 	// doubtsAbsent is set while absent nodes that the CIB shows as down may be running resources; see takeover.go.
 	doubtsAbsent bool

@@ -63,11 +63,11 @@ func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
 	return ""
 }
 
-// A node can lose access to its disks even if its fencing does not complete. For example, one device may cut it off
-// and the next device of the level may fail, or the DC may be gone by the time the device acts. Such a node must be
-// unfenced. Otherwise it would stay a member and receive resources that cannot write to their disks.
+// A node can lose access to its disks even if its fencing does not complete. For example, one device may revoke the
+// access and the next device of the level may fail, or the DC may be gone by the time the device acts. Such a node must
+// be unfenced. Otherwise it would stay a member and receive resources that cannot write to their disks.
 
-// noteCutOff records that a fence device has cut a node off from storage or the network.
+// noteCutOff records that a fence device has revoked a node's access to storage or the network.
 func (f *fencer) noteCutOff(target string) {
 	if !f.coordinator.Busy(target) {
 		f.requireUnfencing(target)
@@ -76,9 +76,9 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// checkUnfencingNeeded requires a target to be unfenced again if a fencing may have cut it off from storage without
-// taking it down. Call it at the end of a fencing operation. The target may have been cut off even if the operation
-// was abandoned, or if the DC has rejected a device's report of success.
+// checkUnfencingNeeded requires a target to be unfenced again if a fencing may have revoked its storage access without
+// taking it down. Call it at the end of a fencing operation. The access may have been revoked even if the operation was
+// abandoned, or if the DC has rejected a device's report of success.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) {
