@@ -132,7 +132,8 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		}
 	}
 	if action == "on" && info.OnAutomatic && !info.OnTarget && !d.Unfences {
-		// The controller has taken the device for a power switch, so this action may be the end of a reboot.
+		// The controller lacks the agent's metadata and treats the device as a power switch. This "on" may therefore be
+		// the last step of a reboot, not an unfencing.
 		return nil, fmt.Errorf("device %s: refusing to unfence %s before the controller has read the metadata of %s; "+
 			"add meta provides=unfencing", d.ID, target, d.Agent)
 	}

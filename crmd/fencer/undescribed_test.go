@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A controller that lacks an agent's metadata takes the device for a power switch, and ends a reboot with "on". That
-// action would reconnect a node that is still running.
-func TestAutomaticDeviceRunsOnOnlyAsAnUnfencing(t *testing.T) {
+// A controller that lacks an agent's metadata treats the device as a power switch, and ends a reboot with "on". With a
+// storage fencing agent, that action would restore the disk access of a node that is still running.
+func TestRebootDoesNotRestoreStorageAccess(t *testing.T) {
 	for _, known := range []bool{true, false} {
 		a := &fakeAgents{info: fence.Info{Actions: []string{"on", "off"}, OnAutomatic: true}}
 		d := fenceDevice(nil)
