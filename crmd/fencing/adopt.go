@@ -38,8 +38,9 @@ func (c *Coordinator) Adopt(
 			req.dropped = clientLeftWhy
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// The reason for this request is unknown, so assume that it ends when the reason for the equivalent
-			// operation does. If the assumption is wrong, the next scheduler run requests the fencing again.
+			// The reason for this request is unknown. Assume that the request may be withdrawn under the same
+			// conditions as the equivalent operation. If the assumption is wrong, the next scheduler run requests the
+			// fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
 			o.joined = append(o.joined, req)

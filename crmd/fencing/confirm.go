@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// An administrator's confirmation that a node is down is a statement about one moment. The DC turns it into a result,
-// but a DC that was paused may do so much later. Every node therefore notes the administrator's own message, and accepts
-// the result only if the target cannot have returned in between; see [Log.Outdate].
+// An administrator's confirmation that a node is down is true only at the moment it is given. The DC turns the
+// confirmation into a fencing result, but a DC that was paused may do so much later. Every node therefore records when
+// the administrator's message arrives, and accepts the DC's result only if the target cannot have returned since; see
+// [Log.Outdate].
 
 // NoteConfirmation records that an administrator has just confirmed that a node is down.
 func (l *Log) NoteConfirmation(target string) {

@@ -36,8 +36,8 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
-	// Epoch is the value of [Log.Epoch] when the request was found to be safe, or 0 for the value at which its
-	// operation begins. The cluster's own unfencing starts no device in a later epoch.
+	// Epoch is the value of [Log.Epoch] when the request was found to be safe. If it is 0, the value at the start of
+	// the operation is used. An unfencing that the cluster requested starts no more devices once the epoch has changed.
 	Epoch int
 
 	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. A fencing level that
@@ -228,7 +228,7 @@ func (r Request) satisfies(other Request) bool {
 }
 
 // recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can make such
-// a redundant request because the group has not delivered the earlier result yet. Requests from clients never reuse a
+// a redundant request before the process group has delivered the earlier result. Requests from clients never reuse a
 // result.
 func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 	if !req.isFromCluster() || req.Action == "on" {

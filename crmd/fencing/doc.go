@@ -4,10 +4,11 @@
 // Package fencing decides which devices fence a node, in which order and from which nodes, and records the
 // results. The package is pure: the controller passes events in and sends the resulting messages.
 //
-// Every node keeps a [Log] of the fencing history, the device runs and their answers. All nodes build it from the
-// same ordered group messages. A new DC creates a [Coordinator] from its log and takes over the previous DC's
-// operations with [Coordinator.Adopt], so the loss of a DC does not cause a node to be fenced twice. Each node
-// reports its own device runs in elections ([RunReport]), so a DC also waits for runs that it has not seen begin.
+// Every node keeps a [Log] of the fencing history, the device runs and their answers. A device run is one execution of
+// a fence agent on one node. All nodes build the log from the same ordered messages of the controllers' process group
+// ("the group"). A new DC creates a [Coordinator] from its log and takes over the previous DC's operations with
+// [Coordinator.Adopt], so the loss of a DC does not cause a node to be fenced twice. Each node reports its own device
+// runs in elections ([RunReport]), so a DC also waits for runs that it has not seen begin.
 //
 // Devices are the primitives of class stonith in the CIB. If fencing-topology has levels for the target, all
 // devices of one level must succeed, and a failure moves on to the next level. Without a topology, each device

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// An agent keeps running when its node is cut off from the ring and from storage. If it revoked the target's access
-// after the unfencing, the target would be a member without its disks.
+// A fence agent keeps running after its node has left the ring and has been fenced from storage. If the agent revoked
+// its target's access after that target was unfenced, the target would be a member without its disks.
 func TestUnfencingWaitsForFencingAgentOnLostNode(t *testing.T) {
 	for _, answers := range []bool{false, true} {
 		log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}

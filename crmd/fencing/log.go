@@ -80,7 +80,8 @@ type attempt struct {
 	answer  *Answer
 	// isLost is set if the run was recorded as failed because its node left without answering.
 	isLost bool
-	// doubtUntil is the deadline for an absent node to return and report this run, or 0; see [Log.Interrupted].
+	// doubtUntil is the time by which the run's node must have a controller again and report this run. It is 0 unless
+	// the node's controller has left; see [Log.Interrupted].
 	doubtUntil time.Duration
 	// isOutdated is set if the target may have been alive since the device
 	// answered.
@@ -125,7 +126,7 @@ type Log struct {
 	inTransit []Event
 	// announcing is like inTransit, but holds the announcements of new operations.
 	announcing []Event
-	// own holds this node's runs, and reported holds the runs that the members have listed in their votes.
+	// own holds this node's device runs. reported holds the runs that the members have listed in their election votes.
 	own, reported []reportedRun
 	// openRuns holds the device runs whose agents may still be running.
 	openRuns []openRun
@@ -180,7 +181,7 @@ func (l *Log) Outdate(target string) {
 	l.dropConfirmations(target)
 	l.reported = withoutSuccesses(l.reported, target)
 	if target == "" {
-		l.epoch++ // Own runs stay, because the DC checks their boot IDs.
+		l.epoch++ // Keep this node's own runs, because the DC checks their boot IDs.
 	} else {
 		l.own = withoutSuccesses(l.own, target)
 	}

@@ -40,5 +40,5 @@ func (l *Log) firstRunOf(e Event) attempt {
 }
 
 // Epoch returns a positive number that changes whenever another partition may have fenced nodes without this node's
-// knowledge. That is possible if members have joined, or if this node may have missed a quorum.
+// knowledge. That is possible if members have joined, or if other nodes may have had quorum without this node.
 func (l *Log) Epoch() int { return l.epoch }

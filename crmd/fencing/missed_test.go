@@ -7,7 +7,7 @@ import "testing"
 
 // A fencing result is unreliable if other nodes may have had quorum without this node since the fencing began. The same
 // goes for a request that joined that fencing, but not for a fencing that began later.
-func TestQuorumLossAffectsMergedFencingRequests(t *testing.T) {
+func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	log := NewLog()
 	log.Began(0, Attempt{ID: "run 1", Op: "old", Target: "n1", Action: "off"})
 	log.NoteMissedQuorum()

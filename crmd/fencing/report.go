@@ -86,9 +86,9 @@ func withoutSuccesses(runs []reportedRun, target string) []reportedRun {
 	return slices.DeleteFunc(runs, func(r reportedRun) bool { return r.Succeeded && (target == "" || strings.EqualFold(r.Target, target)) })
 }
 
-// Interrupted records that a node's controller has left the group while the node is still in the ring. The controller
-// may return, so the node's device runs are not failed yet, but are marked as in doubt. They fail unless the node
-// reports or answers them before the given time.
+// Interrupted records that a node's controller has left the process group while the node is still in the ring. The
+// controller may return, so the node's unanswered device runs do not fail yet. They fail unless the node reports or
+// answers them before the given time.
 func (l *Log) Interrupted(node string, until time.Duration) {
 	l.dropReports(node)
 	for i := range l.attempts {
@@ -130,7 +130,8 @@ func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	}
 }
 
-// isInDoubt reports whether the run's node is expected to return; see [Log.Interrupted].
+// isInDoubt reports whether the run is unanswered and its node's controller has left but may return; see
+// [Log.Interrupted].
 func (a attempt) isInDoubt() bool { return a.answer == nil && a.doubtUntil > 0 }
 
 // lose fails a run whose node can no longer answer.

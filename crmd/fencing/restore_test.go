@@ -10,7 +10,7 @@ import (
 
 // Two nodes share their power strips. The reboot of one node is waiting for a strip when that strip times out while
 // switching the other node's outlet.
-func TestRebootRestoresPowerAfterAnotherOperationTimesOut(t *testing.T) {
+func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))
 	answer := func(r Run, cause Cause) []Run {

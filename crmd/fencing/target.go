@@ -33,8 +33,8 @@ type Target struct {
 	// OutOfReach says why this partition must not fence the node on its own initiative. It is "" if
 	// the partition may.
 	OutOfReach string
-	// Planned is set if the scheduler's latest transition fences the node. If the cluster is unfencing the node, it
-	// then starts no more devices for that, because they would delay the fencing.
+	// Planned is set if the scheduler's latest transition fences the node. An unfencing of the node that the cluster
+	// requested then starts no more devices, because they would delay the fencing.
 	Planned bool
 }
 

@@ -10,10 +10,10 @@ import (
 )
 
 // An "on" action that takes effect after an "off" undoes a fencing that the cluster relies on. The two actions
-// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents that
-// may still be running an "on". Those agents cannot be killed, because they usually run on the lost node. Likewise,
-// an unfencing waits for the agents that may still be running an "off", because a late "off" would cut a member off
-// from its disks.
+// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents that may
+// still be running an "on". Those agents cannot be killed, because they usually run on the lost node. Likewise, an
+// unfencing waits for the agents that may still be running an "off", because a late "off" would revoke a member's
+// access to its disks.
 
 // recheckInterval is how often an operation that waits for another agent or for a quorum view is checked again.
 const recheckInterval = time.Second
@@ -102,8 +102,8 @@ func (c *Coordinator) followsReboot(o *op) bool {
 	})
 }
 
-// PartlyCutOff returns the nodes whose fencing is still pending, but which one of the devices has already cut off. The
-// names are in lower case.
+// PartlyCutOff returns the nodes whose fencing is still pending, but whose storage or network access one of the devices
+// has already revoked. The names are in lower case.
 func (l *Log) PartlyCutOff() []string {
 	var names []string
 	for _, e := range l.pendingOps() {
