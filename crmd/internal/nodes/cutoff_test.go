@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that was cut off must stay marked as cut off. Otherwise it would be unfenced while it
-// still runs services from before the fencing.
+// A node is fenced from storage, and a second fencing of it is then reported as successful but fails. The node must
+// stay marked as fenced from storage. Otherwise it would be unfenced while it still runs services from before the
+// fencing.
 func TestStorageFencingSurvivesFalseFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")

@@ -24,16 +24,17 @@ import (
 // the target is down.
 type Report struct {
 	Event fencing.Event
-	// CutsOff is set if the device leaves the machine running.
+	// CutsOff is set if the device only revokes access to storage or the network, and leaves the machine running.
 	CutsOff bool
-	// NeedsUnfencing is set if any device of the level cuts nodes off, so that the machine may still be running.
+	// NeedsUnfencing is set if any device of the fencing level only revokes access, so the machine may still be
+	// running.
 	NeedsUnfencing bool
 	// ProvesIdle is set if the result proves that nothing runs on the node, even if the machine was not reset. If the
 	// node has no controller, its fencing is then confirmed although the node stays in the ring.
 	ProvesIdle bool
-	// CoversReturn is set if the node returned to the ring while a poison pill was in its slot. A node that boots with a
-	// pill starts no controller until after the sender has finished. If the node has no controller, the result therefore
-	// counts as if the node had stayed away.
+	// CoversReturn is set if the node returned to the ring while a poison pill was in its SBD slot. A node that boots
+	// with a pill starts no controller until the fence agent that sent the pill has finished. If the node has no
+	// controller, the result therefore counts as if the node had stayed away.
 	CoversReturn bool
 	// LeaveBy is the latest time at which the ring would notice that the machine was
 	// switched off. A node that leaves the ring after this time survived the fencing and
@@ -143,8 +144,8 @@ const (
 	LeftTooLate
 	// Rejoined means that the fencing failed because the node has a new controller and is not known to have rebooted.
 	Rejoined
-	// Repeat means that the DC must announce the fencing again, because the cut-off node
-	// has a new controller.
+	// Repeat means that the DC must announce the fencing again, because a node in the state [CutOff] has a new
+	// controller.
 	Repeat
 )
 

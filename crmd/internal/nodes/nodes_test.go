@@ -50,7 +50,9 @@ func TestReturningNodeNoLongerCountsAsFenced(t *testing.T) {
 	}
 }
 
-func TestMergedCIBOverridesFencedStateOnlyAfterQuorumLoss(t *testing.T) {
+// A merged CIB shows a fenced node as a member. The CIB overrides the node's record only if other nodes may have had
+// quorum without this controller.
+func TestCIBOverridesOnlyUnverifiedFencing(t *testing.T) {
 	g, r := fencedNode(t)
 	r.Reconcile(Entry{Up: true}, true, time.Minute)
 	if !r.IsFenced() {

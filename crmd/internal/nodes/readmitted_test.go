@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The state also ends if a new controller may have joined without this node seeing it.
+// A node stops counting as fenced from storage once a new controller of that node has joined. The same applies if a new
+// controller may have joined without this node seeing it.
 func TestStorageFencedStateEndsWhenNewControllerJoins(t *testing.T) {
 	first, later := messaging.MemberID{Node: 1, Client: 1}, messaging.MemberID{Node: 1, Client: 2}
 	for _, row := range []struct {

@@ -31,7 +31,8 @@ type Record struct {
 	Isolated Mark
 	// Attributes tracks whether the node's transient attributes are still valid. Only the DC uses it.
 	Attributes Attributes
-	// AwaitsUnfencing is set from the time a device cuts the node off until the node is unfenced.
+	// AwaitsUnfencing is set from the time a device revokes the node's storage or network access until the node is
+	// unfenced.
 	AwaitsUnfencing bool
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool
@@ -50,8 +51,8 @@ type Record struct {
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
-	// isOutdated is set if a quorum may have existed without this controller since the last change
-	// of state. Such a record is also unverified.
+	// isOutdated is set if other nodes may have had quorum without this controller since the last change of state. Such
+	// a record is also unverified.
 	isOutdated bool
 	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
 	goneAt time.Duration
@@ -95,8 +96,8 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // down with no active resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
-// WasFenced reports whether the node was fenced and has not completed a join since. The state cannot
-// tell that, because a fenced node that enters the ring and leaves it again is [Stopped].
+// WasFenced reports whether the node was fenced and has not completed a join since. The record's [State] does not show
+// that, because a fenced node that enters the ring and leaves it again is [Stopped].
 func (r *Record) WasFenced() bool { return r.wasFenced }
 
 // SawLeave reports whether this record's controller was already in the process group when the other node's most
@@ -250,9 +251,8 @@ func (g *Registry) All() []*Record {
 	return g.sorted
 }
 
-// Distrust marks every record as unverified. The controller calls it whenever a quorum may
-// exist or have existed without it, because an absent node can join that quorum and start
-// resources without this controller's knowledge.
+// Distrust marks every record as unverified. The controller calls it whenever other nodes may have, or may have had,
+// quorum without it. An absent node can join those nodes and start resources without this controller's knowledge.
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
 		r.isUnverified, r.isOutdated = true, true

@@ -3,7 +3,7 @@
 
 package nodes
 
-// RefutesFencing reports whether the node has returned to the group without a reboot, although its fencing was
+// RefutesFencing reports whether the node has returned to the process group without a reboot, although its fencing was
 // confirmed. Until such a node has joined, it may run resources that the CIB no longer shows.
 func (r *Record) RefutesFencing() bool {
 	id, report := &r.identity, &r.report
