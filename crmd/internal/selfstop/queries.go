@@ -33,11 +33,13 @@ func UnmanagedOrphans(cib *etree.Element, host Node, now time.Time) []string {
 	return ids
 }
 
-// controlID names a resource without constraints that [NeverProbed] adds to the configuration.
+// controlID names a dummy resource without constraints that [NeverProbed] adds to the configuration. If the scheduler
+// does not probe even this resource, it cannot probe anything on the node.
 const controlID = "self-stop-control"
 
-// NeverProbed returns those of the given resources that the scheduler does not probe on a node without a history. That
-// node is the host, or the named remote node if the name is not empty. The host must then run the connection.
+// NeverProbed returns those of the given resources that the scheduler would not probe on a node that has no operation
+// history. If remote is "", the node in question is host. Otherwise it is the named remote node, and host must run the
+// connection to it.
 //
 // The result is nil if the scheduler fails, or if it cannot probe anything on the node.
 func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now time.Time) []string {
