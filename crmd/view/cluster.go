@@ -69,7 +69,7 @@ type Cluster struct {
 	Started time.Duration
 	State   fsa.State
 
-	// The controllers' group and the ring.
+	// The controllers' process group and the ring.
 	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
 	Ring    messaging.RingID // the ring of the group's last configuration change

@@ -54,7 +54,8 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
-// AwaitingUnfencing lists the cluster nodes that a device has cut off and that have not been unfenced since.
+// AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been unfenced
+// since.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

@@ -3,6 +3,6 @@
 
 package view
 
-// HasCurrentQuorum reports whether the ring of the controllers' group is known to have quorum. After a change of
-// the ring, the quorum view can still describe the previous one.
+// HasCurrentQuorum reports whether the ring that the controllers' process group last reported is known to have quorum.
+// After a ring change, the quorum view can still describe the previous ring.
 func (c *Cluster) HasCurrentQuorum() bool { return c.Quorum.Quorate && c.Quorum.Ring.Seq >= c.Ring.Seq }

@@ -14,8 +14,9 @@ import (
 )
 
 // VetFencing marks a successful fencing as withdrawn if the target may have rejoined the cluster unnoticed. That is
-// possible if other nodes may have had quorum without this node since the fencing was ordered. It also withdraws
-// an administrator's confirmation that has lapsed. Any other event is returned unchanged.
+// possible if other nodes may have had quorum without this node since the fencing was ordered. VetFencing also
+// withdraws an administrator's confirmation if the target may have returned since. Any other event is returned
+// unchanged.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if c.Fences.IsLapsed(e) {
 		return e.Lapsed()
@@ -31,14 +32,16 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// holdsDespiteMissedQuorum reports whether a successful fencing may be accepted although this node may have missed a
-// quorum since the order. That is never so with storage fencing, because another partition may have unfenced the target.
-//
-// Otherwise there are four cases. A wait for a watchdog starts again with each new ring. A poison pill keeps a target
-// that has rebooted from starting its controller. A partition that is known to lack quorum recovers nothing, and
-// distrusts its records when quorum returns. And if this node was a member at the order, the other nodes had to fence
-// it before they could start anything. That would have killed this controller, unless they relied on its watchdog,
-// which an idle node keeps feeding.
+// holdsDespiteMissedQuorum reports whether a successful fencing may be accepted although other nodes may have had
+// quorum without this node since the fencing was ordered. The result is false if storage fencing is configured, because
+// another partition may have unfenced the target. Otherwise the fencing is accepted in four cases:
+//   - The device waits for the target's watchdog. That wait starts again with each new ring.
+//   - A poison pill keeps the rebooted target from starting its controller.
+//   - This partition is known to lack quorum. It recovers nothing, and marks its node records as unverified when
+//     quorum returns.
+//   - This node was in a partition with quorum when the fencing was ordered, and watchdog fencing is not configured.
+//     The other nodes would have had to fence this node before starting anything, which would have killed this
+//     controller. Watchdog fencing might not have, because an idle node keeps feeding its watchdog.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -52,18 +55,19 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 }
 
 // isHeldByPill reports whether the target of a poison pill has returned to the ring and has no controller yet; see
-// [nodes.Report.CoversReturn]. That return can itself look like a missed quorum. The fencing must not be repeated,
-// because each new pill would keep the target waiting in the ring, and would therefore fail.
+// [nodes.Report.CoversReturn]. The target's return can make it look as if other nodes had quorum without this node. The
+// fencing must not be repeated, because each new pill would keep the target waiting in the ring, and would therefore
+// fail.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
 	return n != nil && n.Ring && !n.Online() && ordered && c.SendsPills(e.Device) && c.Record(n).OnlyReenteredAfter(orderedAt)
 }
 
-// IsHearsay reports whether a device's success must not count as proof that its target is down. That is the case if
-// it comes from a node other than the DC, this node has not seen the order, and no boot ID can verify it. The DC of
-// another partition may send such a result after a merge, and the target may have rebooted and taken over resources
-// since the device acted.
+// IsHearsay reports whether a device's success must not count as proof that its target is down. That is the case if the
+// result comes from a node other than the DC, this node has not seen the command to run the device, and no boot ID can
+// verify the result. The DC of another partition may send such a result after a merge, and the target may have rebooted
+// and taken over resources since the device acted.
 func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.canVerify(e) {
 		return false
@@ -73,8 +77,8 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 }
 
 // canVerify reports whether this node can tell if a successful fencing still holds. That needs two boot IDs to compare:
-// one in the result, and one from the target's present controller. Remote nodes have neither. Nothing shows whether
-// another partition has unfenced a target that was only cut off.
+// one in the result, and one from the target's present controller. Remote nodes have neither. Storage fencing cannot be
+// verified, because nothing shows whether another partition has unfenced the target.
 //
 // The target itself always believes the result, because the other nodes rely on it to stop its resources. A result
 // with the Back flag needs no check, because it does not claim that a present target is down.
@@ -87,7 +91,8 @@ func (c *Cluster) canVerify(e fencing.Event) bool {
 		return true
 	}
 	r := c.Record(n)
-	// A result for an unconfirmed node changes nothing, so it is enough that the first result was accepted.
+	// A node in the state Unconfirmed already has an accepted fencing result. A second result changes nothing, so it
+	// needs no check.
 	return r.Is(nodes.Unconfirmed) || r.Working() && e.BootID != "" && r.LastBoot() != "" && !c.HasCutOff(e)
 }
 

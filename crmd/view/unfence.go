@@ -26,8 +26,8 @@ func (c *Cluster) ShowsFenced(n *peer.Node) bool {
 }
 
 // InheritCutOffs marks the nodes that still need unfencing according to the fencing history. This is needed because a
-// DC of an earlier release records only in the history that it has cut a node off. The marks remain even if the history
-// is cleared later.
+// DC of an earlier release records storage and network fencing only in that history. The marks remain even if the
+// history is cleared later.
 func (c *Cluster) InheritCutOffs() {
 	for _, n := range c.Peers.All() {
 		if n.Name != "" && c.ShowsFenced(n) && c.WasLastCutOff(n.Name) {
@@ -36,8 +36,8 @@ func (c *Cluster) InheritCutOffs() {
 	}
 }
 
-// WasLastCutOff reports whether the latest fencing of a node in the history cut it off, and the node has not
-// been unfenced since.
+// WasLastCutOff reports whether a node's latest fencing in the history revoked its storage or network access, and the
+// node has not been unfenced since.
 func (c *Cluster) WasLastCutOff(name string) bool {
 	events := c.Fences.Shown(name)
 	last := slices.IndexFunc(events, func(e fencing.Event) bool {
@@ -59,8 +59,8 @@ func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 // just check a condition, and the configuration does not say which.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
-// cuttingLevels returns the fencing levels that may have produced the result e and that include a device which cuts
-// nodes off. There can be several, because a result names only the first device of its level.
+// cuttingLevels returns the fencing levels that may have produced the result e and that include a storage or network
+// fencing device. There can be several, because a result names only the first device of its level.
 func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 	if c.Root == nil || e.Action == "on" || e.Device == "" {
 		return nil
@@ -100,8 +100,8 @@ func (c *Cluster) Rival() string {
 }
 
 // isOutOfAction reports whether an absent node is known not to be using the shared disks. A node that was shut down or
-// switched off qualifies, even though it may since have booted into another partition. It cannot unfence itself there,
-// because it sees this partition as a rival; see [Cluster.Rival].
+// switched off qualifies, even though it may since have booted into another partition. Such a node cannot unfence
+// itself, because it must assume that this partition is running resources; see [Cluster.Rival].
 func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	switch r := c.Record(n); {
 	case !r.ExpectedDown():
@@ -115,11 +115,11 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	}
 }
 
-// wonRaceAgainst reports whether this partition has cut a node off from the disks, and that node cannot have cut off
-// this partition too. Two conditions must hold.
+// wonRaceAgainst reports whether this partition has fenced a node from the disks, and that node cannot have fenced this
+// partition too. Two conditions must hold.
 //
 // First, the fence device must use disk reservations, because a node that has lost its reservation cannot revoke
-// another. Any device that unfences on the target is assumed to use them.
+// another node's. Any device whose unfencing must run on the target is assumed to use reservations.
 //
 // Second, all current members must have seen the node leave. If a member started later, the node may believe that this
 // member is still shut down, and conclude that it may safely unfence itself.
