@@ -36,7 +36,7 @@ func awaitZombie(p agents.Process) {
 
 // The program exits in time, but its caller notices that only after the deadline. This must not count as a
 // timeout, and the service that the program started must not be killed.
-func TestProgramDoesNotTimeOutIfItExitsWhileCallerIsPaused(t *testing.T) {
+func TestPausedCallerDoesNotCauseProgramTimeout(t *testing.T) {
 	c := sh("sleep 1000 & echo $!; exit 7")
 	c.Timeout, c.Started = time.Minute, awaitZombie
 	o := Runner{Clock: pausedClock{clock.NewManual(time.Now())}}.Run(t.Context(), c)

@@ -40,8 +40,8 @@ type stat struct {
 	start            uint64
 }
 
-// alive reports whether any thread of the process still exists. The state describes only the main
-// thread, which becomes a zombie at once if another thread cannot be killed.
+// alive reports whether any thread of the process still exists. The state field alone is not enough, because it
+// describes only the main thread. That thread can be a zombie while another thread is still blocked in the kernel.
 func (s stat) alive() bool { return s.state != 'Z' && s.state != 'X' || s.threads > 1 }
 
 // parseStat parses /proc/PID/stat. The second field is the program name in parentheses

@@ -232,7 +232,8 @@ func IsAlive(p agents.Process) bool {
 // when they are gone.
 func KillDescendants(subreaper agents.Process) { sendSignal(subreaper, killSignal) }
 
-// FindSubreapers calls found for each subreaper that has the marker and belongs to this user.
+// FindSubreapers calls found for each subreaper process that belongs to this user and has the KEY=value entry mark
+// in its environment.
 func FindSubreapers(mark string, found func(p agents.Process, resource, action string)) {
 	var accepted [][]string
 	processes := FindMarked(mark, func(args, env []string) bool {
@@ -261,8 +262,8 @@ func valueIn(env []string, prefix string) string {
 	return ""
 }
 
-// IsOwn reports whether a process has the same real user as this one. Any user can give a process
-// the arguments and the environment of an agent.
+// IsOwn reports whether a process has the same real user as this one. The check is needed because any user can
+// start a process with the arguments and the environment of an agent.
 func IsOwn(p agents.Process) bool {
 	b, _ := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/status")
 	return strings.Contains(string(b), "\nUid:\t"+strconv.Itoa(os.Getuid())+"\t")
