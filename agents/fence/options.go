@@ -108,8 +108,8 @@ func (o *Options) parseTargets(params map[string]string, bad func(name string)) 
 	default:
 		bad("pcmk_host_check")
 	}
-	// A restriction that cannot be read must not lift itself. The device might switch off the same machine for every
-	// target.
+	// If the host list or host map is set but names no valid node, the device may fence no node. Treating the
+	// device as unrestricted would be unsafe, because it might switch off the same machine for every target.
 	if o.HostCheck == "" && len(o.HostList)+len(o.HostMap) == 0 && strings.TrimSpace(hostList+hostMap) != "" {
 		o.HostCheck = StaticList
 	}
