@@ -28,7 +28,7 @@ var (
 	// ErrSilent is the error for a disk that hangs or is too slow.
 	ErrSilent   = errors.New("the disk does not answer in time")
 	errClaiming = errors.New("this node is still claiming a slot on the disk")
-	errDelayed  = errors.New("this node claims a slot on the disk after SBD_DELAY_START")
+	errDelayed  = errors.New("this node is waiting for SBD_DELAY_START before it claims a slot on the disk")
 	errStale    = errors.New("the disk holds a poison pill that was written before this node started; the pill will be cleared after msgwait")
 	// ErrUnclean means that the node was fenced and may not start until an administrator
 	// clears its mailbox.
@@ -163,10 +163,11 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	return r.messageWrite(at, Clear, "", 0), nil
 }
 
-// claimSlot returns a write that claims a slot on a disk where this node has none. The node may have freed its slot
-// because it left resources active, and a sender can succeed as soon as the slot exists again. The Watcher therefore
-// obeys every poison pill in the new slot, even before it has started. It does not claim the slot during the startup
-// delay, because the watchdog is not armed then.
+// claimSlot returns a write that claims a slot on a disk where this node has none.
+//
+// The Watcher obeys every poison pill in the new slot, even before it has finished starting. The reason is that the
+// node may still be running resources from before it freed its old slot, and a peer can fence the node as soon as
+// the slot exists again. No slot is claimed during the startup delay, because the watchdog is not armed then.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
