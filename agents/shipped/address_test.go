@@ -5,8 +5,8 @@ package shipped
 
 import "testing"
 
-// A stop removes any valid address that the parser returns. The configured address belongs to instance 0. This test
-// covers an instance that has no address of its own.
+// The address of clone instance 2 would be out of range. The parser must not fall back to the configured address,
+// because that address belongs to instance 0, and a stop of instance 2 would remove it.
 func TestCloneInstanceDoesNotUseAnotherInstancesAddress(t *testing.T) {
 	env := map[string]string{
 		"OCF_RESKEY_ip": "192.0.2.254", "OCF_RESKEY_unique_clone_address": "true",

@@ -175,7 +175,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	if out, err := runCommand(ctx, "mount", f.mountArgs()...); err != nil {
 		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
 	}
-	// If the mount table cannot be read now, the next monitor claims the disk.
+	// If the mount table cannot be read now, the next monitor records the disk in the resource's state file.
 	if list, err := readMounts(); err == nil {
 		c.claimDisk(f, list)
 	}

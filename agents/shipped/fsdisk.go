@@ -24,8 +24,8 @@ type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
 	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has mounted or claimed the disk. Only then does a busy device count
-	// against the stop, because otherwise something unrelated, such as a volume group, may be using the
+	// wasMounted is set if the resource has mounted the disk or recorded it in its state file. A busy device makes
+	// the stop fail only in that case. Otherwise something unrelated, such as a volume group, may be using the
 	// device.
 	wasMounted bool
 	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the
