@@ -98,7 +98,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	}
 	if u.active == "inactive" || u.active == "failed" {
 		if u.stoppingPart, err = conn.stoppingPart(ctx, partsOf(p)); err != nil {
-			return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
+			return unit{}, fmt.Errorf("systemd: cannot read the PartOf= units of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}
 	return u, nil

@@ -34,7 +34,7 @@ func (f *pausedFake) unit(ctx context.Context, _ string) (unit, error) {
 	return f.u, ctx.Err()
 }
 
-func TestJobDoesNotTimeOutIfItEndsWhileCallerIsPaused(t *testing.T) {
+func TestPausedCallerDoesNotCauseJobTimeout(t *testing.T) {
 	for _, c := range []struct {
 		action, before, after string
 		status                agents.Status

@@ -44,7 +44,7 @@ func (c *Class) reload(ctx context.Context) error {
 	return err
 }
 
-// lastQueryTimeout limits the query that follows the timeout of an action.
+// lastQueryTimeout limits the final check of a unit's state after an action has timed out.
 const lastQueryTimeout = time.Second
 
 // hasSucceeded queries a unit after an action has timed out, and reports whether the action succeeded

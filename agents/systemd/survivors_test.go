@@ -49,7 +49,7 @@ func serveProperties(conn net.Conn, properties map[string]map[string]any, proces
 	}
 }
 
-// A joblessBus reads the state of a unit over D-Bus. Its jobs are done at once and change nothing.
+// A joblessBus reads the state of a unit over D-Bus. It reports every job as done without running the job.
 type joblessBus struct{ *bus }
 
 func (joblessBus) job(context.Context, string, string) (string, error) { return "done", nil }

@@ -24,7 +24,7 @@ var ErrNotFound = errors.New("systemd: no such unit")
 
 var errAbandoned = errors.New("the unit is not active, but its processes are still running")
 
-var errPartStopping = errors.New("a part of the unit is still stopping")
+var errPartStopping = errors.New("a dependent (PartOf=) unit is still stopping")
 
 const (
 	// queryTimeout limits a request that has no timeout of its own.
