@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// detachingAgent starts a process as "su - postgres -c 'pg_ctl start'" does: it has its own session,
-// an empty environment and no parent. It does so in the action that the parameter "in" names. Other
-// actions only log whether that process is alive, and never find a running service.
+// detachingAgent starts a detached process, as "su - postgres -c 'pg_ctl start'" does. The process has its own
+// session, an empty environment and no parent. The parameter "in" names the action that starts the process. The
+// other actions only log whether the process is alive, and a monitor always reports "not running".
 const detachingAgent = `#!/bin/sh
 if [ "$1" = "$OCF_RESKEY_in" ]; then
 	pid=$(env -i setsid sh -c 'sleep 1000 >/dev/null & echo $!; exec >/dev/null; wait' 2>/dev/null &)
@@ -94,8 +94,8 @@ func (n *detachingNode) expect(action string, code int, log ...string) {
 	}
 }
 
-// expectRecovery checks that only a stop kills the detached process, that the agent gets a chance to
-// end it first, and that the agent looks again afterward.
+// expectRecovery checks that a probe leaves the detached process running and that a stop kills it. The agent's stop
+// action must run twice, once before the kill and once after it.
 func (n *detachingNode) expectRecovery() {
 	n.t.Helper()
 	n.expect("monitor", 1, "monitor alive")
@@ -135,14 +135,14 @@ func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
 	}
 }
 
-func TestDemotionFailsWhileFailedPromotionCanComplete(t *testing.T) {
+func TestLeftoverPromoteProcessMakesDemotionFail(t *testing.T) {
 	n, call := detach(t, "promote", "exit 1", time.Minute)
 	n.result(call)
 	n.expect("demote", 1, "demote alive")
 	n.expectRecovery()
 }
 
-func TestProcessesOfSuccessfulStartsAndOfMonitorsAreSpared(t *testing.T) {
+func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 	for action, then := range map[string]string{"start": "exit 0", "monitor": "sleep 1000"} {
 		t.Run(action, func(t *testing.T) {
 			n, call := detach(t, action, then, 2*time.Second)
