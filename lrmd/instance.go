@@ -20,20 +20,23 @@ type Instance struct {
 	// active.
 	Agent  Agent
 	Params map[string]string // without meta-attributes
-	// Failed is set if a probe or a stop has failed since the resource was started or
-	// found running. For a resource that is only suspected to be active, it is set if one has failed at all.
+	// Failed is set if a probe or a stop has failed since the resource was started or found running. If the
+	// resource is only suspected to be active, any failed probe or stop sets the field.
 	Failed bool
-	// Disowned is set if the cluster has given the resource up. It then no longer counts as active. Its
-	// parameters are kept only for a stop or demotion that had already been ordered.
+	// Disowned is set if the cluster has stopped tracking the resource without stopping it (see [Disowner]). The
+	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
+	// already been ordered.
 	Disowned bool
 }
 
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
 
-// Apply returns op with the instance's agent and parameters. Only the meta-attributes come from op, except for those
-// that identify an instance of a globally unique clone. Its name has the form ID:NUMBER, and its agent needs that number
-// even after the instance has been removed from the configuration.
+// Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.
+//
+// An instance of a globally unique clone has a name of the form ID:NUMBER. For such an instance, Apply also sets
+// the meta-attributes that pass the number to the agent. The agent needs the number even after the instance has
+// been removed from the configuration.
 func (i Instance) Apply(op Op) Op {
 	params := map[string]string{}
 	maps.Copy(params, i.Params)
@@ -78,8 +81,8 @@ func (m Instances) Disown(resource string) {
 	}
 }
 
-// For returns the recorded instance of the operation's resource, or the zero instance if there is none. A
-// monitor ignores a disowned instance, because it belongs to a new resource that reuses the name.
+// For returns the recorded instance of the operation's resource, or the zero instance if there is none. If op is a
+// monitor, a disowned instance is ignored, because the monitor belongs to a new resource that reuses the name.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i
@@ -109,8 +112,7 @@ func (m Instances) Observe(res Result) {
 	}
 }
 
-// ShowsActive reports whether this result means that the resource may be running, and with the same
-// parameters that the operation had.
+// ShowsActive reports whether this result means that the resource may be running with the operation's parameters.
 func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
