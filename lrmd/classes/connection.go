@@ -22,9 +22,8 @@ import (
 // fenced.
 const releaseTimeout = time.Second
 
-// remoteAgent implements the ocf:pacemaker:remote agent. Only one cluster node at
-// a time, called the holder, may control a remote node. The start action makes the local
-// node the holder, after which the local controller opens a session to the remote node.
+// remoteAgent implements the ocf:pacemaker:remote agent. Only one cluster node at a time may control a remote node.
+// The start action gives that control to the local node, whose controller then opens a session to the remote node.
 // The monitor action checks the connection.
 type remoteAgent struct {
 	dialer link.Dialer
