@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// The first release leaves its results in the journal when it is stopped. They are not reported again, but they show
-// which services may have been left running.
-func TestFirstReleasesJournalNamesTheServicesThatMayRun(t *testing.T) {
+// Quorate's first release leaves its operation results in the journal when it is stopped. The next executor does
+// not report those results again, but uses them to learn which services may still be running.
+func TestOldJournalListsPossiblyActiveResources(t *testing.T) {
 	s, err := Read(strings.NewReader(`{"boot":"b","kernel":"k"}
 {"call":1,"result":{"Op":{"Resource":"runs","Action":"start"},"CallID":1}}
 {"call":2,"result":{"Op":{"Resource":"stopped","Action":"start"},"CallID":2}}
