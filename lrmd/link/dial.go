@@ -29,8 +29,7 @@ const RestartGrace = 3 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
-// Errors that a remote node returns when the sender is not its holder (the cluster node
-// that controls it).
+// Errors that a remote node returns when it refuses a request from a cluster node.
 var (
 	// ErrTaken means that another cluster node now controls the remote node.
 	ErrTaken = errors.New("another cluster node now controls the remote node")

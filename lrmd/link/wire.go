@@ -14,14 +14,14 @@ import (
 // A Verb is the type of a request from a cluster node to a remote node.
 type Verb string
 
-// The request types. Any cluster node may send Claim. The others are accepted only from
-// the holder, which is the node that sent the latest Claim.
+// The request types. Any cluster node may send Claim. The other requests are accepted only from the cluster node
+// that sent the latest Claim.
 const (
-	// Claim makes the sender the holder of the remote node's connection.
+	// Claim gives the sender control of the remote node.
 	Claim Verb = "claim"
-	// Check asks whether the sender still holds the remote node's connection.
+	// Check asks whether the sender still controls the remote node.
 	Check Verb = "check"
-	// Release frees the connection, so that no cluster node holds it.
+	// Release ends the sender's control of the remote node, so that no cluster node controls it.
 	Release Verb = "release"
 	attach  Verb = "attach"
 )
