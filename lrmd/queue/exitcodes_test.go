@@ -11,7 +11,7 @@ import (
 
 // If a start may have left the service running, the later stop needs that start's parameters. A restarted controller
 // gets them from the executor's snapshot.
-func TestSnapshotKeepsParametersOfStartThatMayHaveRun(t *testing.T) {
+func TestSnapshotKeepsStartParameters(t *testing.T) {
 	for exit, want := range map[lrmd.ExitCode]string{0: "old", 1: "old", 7: "old", 8: "old", 9: "old", 190: "old", 191: "old", 5: "", 6: ""} {
 		c := New(DefaultConfig(1))
 		_, out, err := c.Submit(0, lrmd.Op{

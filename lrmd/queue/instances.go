@@ -47,11 +47,12 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// degradedStopReason is the exit reason of a stop that answered "degraded" without a reason of its own.
+// degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
 const degradedStopReason = "the agent reports that the resource is degraded, and therefore still active"
 
-// resolveDegraded replaces the exit code "active but degraded" of any action other than a monitor. Agents often pass
-// on the result of their own monitor. The code means that a stop has failed, and that any other action has succeeded.
+// resolveDegraded converts the exit code "active but degraded" to a failure for a stop, and to success for any
+// other action except a monitor. Such actions can return that code because agents often pass on the result of their
+// own monitor function.
 func resolveDegraded(res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode != outcome.Degraded || res.Op.Action == "monitor":
@@ -92,14 +93,13 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 	return op
 }
 
-// chooseProbe decides which result to report if a probe ran twice, first with the new parameters and then
-// with the old ones. For any other operation, it returns res unchanged.
+// chooseProbe decides which result to report if a probe ran twice, first with the new parameters and then with the
+// old ones. For any other operation, it returns res unchanged.
 //
-// Normally the second result is reported. It carries the old parameters, so the scheduler sees the change
-// and restarts the resource. The first result is reported in two cases. One is that the second probe found
-// the resource stopped. The other is that the second probe failed, and an earlier probe or stop had failed
-// too. The old parameters may be causing those failures, and correcting them and cleaning up must be able
-// to clear them.
+// Normally the result for the old parameters is reported, so the scheduler sees the change and restarts the
+// resource. The result for the new parameters is reported instead if the second probe found the resource stopped.
+// It is also reported if the second probe failed and an earlier probe or stop had failed too. In that case the old
+// parameters may be wrong, and an administrator must be able to recover by correcting them and running a cleanup.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if e.firstProbe == nil {
 		return res

@@ -5,8 +5,8 @@ package queue
 
 import "time"
 
-// Release deletes the history of all resources. Those that may still be active become
-// strays (see [lrmd.Snapshot]).
+// Release deletes the history of all resources. The resources that may still be active are then listed in the
+// Strays field of [lrmd.Snapshot].
 func (c *Core) Release(now time.Duration) []Output { return c.Forget(now, "") }
 
 // Disown deletes a resource's history and marks its [lrmd.Instance] as disowned.

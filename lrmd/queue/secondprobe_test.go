@@ -12,7 +12,7 @@ import (
 // In maintenance mode, the cluster does not stop a resource after a failed probe, and an administrator may
 // clean up the failure instead. The running resource must never be reported as stopped, however many
 // cleanups there are.
-func TestProbeIsRetriedWithOldParametersIfNewOnesAreRejected(t *testing.T) {
+func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 	for _, rejected := range []lrmd.ExitCode{2, 5} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)

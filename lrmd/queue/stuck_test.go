@@ -38,7 +38,7 @@ func TestStopWaitsForUnkillableAgent(t *testing.T) {
 
 // If the next executor finds an unkillable agent and does not know its operation, it blocks the resources
 // that [Saved.Unsettled] returns. A cleanup must not remove a blocked resource from that list.
-func TestResourceStaysBlockedAfterCleanupAndExecutorRestart(t *testing.T) {
+func TestCleanupDoesNotUnblockResource(t *testing.T) {
 	c := New(DefaultConfig(2))
 	submit(t, c, operation("start", ""))
 	if blocked, _ := c.Abandon(0, 1, lrmd.Result{ExitCode: 1, Status: lrmd.StatusTimeout}); !blocked {
