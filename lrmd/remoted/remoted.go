@@ -135,12 +135,11 @@ func (m *machine) clearHistory(ctx context.Context) {
 	}
 }
 
-// runAttached delays recurring operations while no cluster node is attached. Otherwise,
-// monitors that query the CIB, such as those of databases, would fail needlessly while the
-// connection moves to another cluster node.
+// runAttached delays recurring operations while no cluster node is attached. Otherwise, monitors that query the
+// CIB, such as those of databases, would fail needlessly while the connection moves to another cluster node.
 //
-// A session outlives a dead cluster node by several seconds. A monitor that fails in a
-// session whose peer is gone is therefore repeated once in the next session.
+// It takes several seconds to notice that the attached cluster node has died. If a monitor fails and that node does
+// not respond, the monitor is therefore repeated once, after a cluster node has attached again.
 func (m *machine) runAttached(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
 	if req.Interval == 0 {
 		return run()
