@@ -12,16 +12,18 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// A poison pill counts as delivered whether or not anybody reads it. A node that leaves resources active therefore
-// retracts its self-fencing record in the CIB, but a node that is down or has no CIB daemon misses that change. So the
-// watcher also frees its slots when it stops. Every sender reads the disks, and fails if its target has no slot.
+// A poison pill counts as delivered even if the target node never reads it. That is unsafe if the target has left
+// the cluster with active resources and no longer watches its SBD slots. Such a node therefore withdraws its CIB
+// record that says that it can fence itself. However, a peer that is down or has no CIB daemon misses that change.
+// So the node's SBD watcher also frees its slots when it stops. Fencing through SBD then fails, because the sender
+// finds no slot for its target on the disks.
 
-// detachedFile exists if the last controller left the cluster with active resources. It is a file because the executor
-// may be restarted, and claim new slots, before it finally stops.
+// detachedFile exists if this node's controller last left the cluster without stopping its resources. The fact is
+// kept in a file because the executor may restart, and claim new SBD slots, before it stops for good.
 const detachedFile = "/run/quorate-sbd-detached"
 
-// leaveLocked records that the cluster no longer relies on the watcher. The argument is true if resources may stay
-// active.
+// leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if
+// resources may stay active.
 func (g *Guard) leaveLocked(detached bool) (err error) {
 	if detached {
 		err = os.WriteFile(g.Paths.Abs(detachedFile), nil, 0o600)
@@ -32,8 +34,8 @@ func (g *Guard) leaveLocked(detached bool) (err error) {
 	return err
 }
 
-// vacateIfDetached frees this node's slots if resources stay active without a watcher. Call it after the watchdog has
-// been disarmed, because a hung disk can delay it.
+// vacateIfDetached frees this node's SBD slots if the node has left the cluster with active resources. Call it
+// after the watchdog has been disarmed, because a hung disk can delay the call.
 func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	g.mu.Lock()
 	reliedOn := g.reliedOn // An older executor does not remove detachedFile when the node rejoins.
@@ -43,7 +45,7 @@ func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	}
 	g.Log.Info("freeing this node's SBD slots, because resources stay active and nothing will read a poison pill")
 	if err := disks.Vacate(ctx, g.Clock, s.Devices, s.Node); err != nil {
-		g.Log.Error("cannot free an SBD slot, so a poison pill may count as delivered; start this stack before you end maintenance",
+		g.Log.Error("cannot free an SBD slot, so a poison pill may count as delivered; start the cluster on this node before you end maintenance",
 			"error", err.Error())
 	}
 }

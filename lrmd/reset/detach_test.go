@@ -60,7 +60,7 @@ func TestPoisonPillFailsOnlyForDetachedNode(t *testing.T) {
 	}
 }
 
-func TestNodeThatRejoinsAfterDetachingObeysPoisonPill(t *testing.T) {
+func TestRejoinedNodeObeysPoisonPill(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.detach()
 		m.restart()

@@ -155,8 +155,8 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	return g.watcherOfLocked(s.Slot), errors.Join(err, g.applyLocked(s.Sound))
 }
 
-// becomeReliableLocked saves the watcher's state and reports whether that succeeded. Without the saved state, the
-// next executor would not continue to watch, so the cluster must not rely on this node's watcher.
+// becomeReliableLocked saves the SBD watcher's state and reports whether that succeeded. If it failed, the cluster
+// must not rely on SBD to fence this node, because a restarted executor could not resume monitoring the disks.
 func (g *Guard) becomeReliableLocked() bool {
 	err := g.saveLocked()
 	if err != nil && !g.loggedUnsaved {
@@ -371,7 +371,8 @@ func (g *Guard) release() {
 	}
 }
 
-// disarmForSBDLocked ends the SBD watcher's claim, which disarms the watchdog unless the controller uses it.
+// disarmForSBDLocked removes the SBD watcher's deadline. That disarms the watchdog, unless the controller uses it
+// too.
 func (g *Guard) disarmForSBDLocked() {
 	if err := g.feedLocked(sbdUser, 0, g.Clock.Now()); err != nil {
 		g.Log.Error("cannot disarm the watchdog", "error", err.Error())

@@ -29,9 +29,9 @@ func (m *machine) startInBackground(delay string) (stop func()) {
 	}
 }
 
-// The node has freed its slot and left resources active. Its stack starts again while a peer with an outdated record
-// is fencing it.
-func TestPoisonPillIsNotIgnoredWhileDetachedNodeStarts(t *testing.T) {
+// The node has left the cluster with active resources and has freed its SBD slot. Its daemons start again while a
+// peer that missed the departure is fencing it. Either the poison pill must fail, or the node must obey it.
+func TestPoisonPillDuringNodeRestart(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay     string
 		pillAfter time.Duration

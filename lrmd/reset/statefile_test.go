@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A watcher whose state cannot be saved would not survive a restart of the executor, so the cluster must not rely on
-// it. The controller needs a definite answer, because it starts nothing while it does not know.
-func TestNoWatcherIsReportedWhileItsStateCannotBeSaved(t *testing.T) {
+// An SBD watcher whose state cannot be saved would not survive a restart of the executor, so the cluster must not
+// rely on it. The executor must report that there is no watcher instead of returning an error, because the
+// controller starts no resources until it has an answer.
+func TestSBDFencingRequiresWritableStateFile(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Mkdir(m.tree.Abs(stateFile), 0o700)) // Saving now fails, as it does if /run is full.
 		if watcher, err := m.Vouch(lrmd.Standing{Sound: true}); watcher != "" || err != nil {
