@@ -50,7 +50,7 @@ func (l *lingering) add(p agents.Process, resource, action string) {
 	l.remnants = append(slices.DeleteFunc(l.remnants, remnant.isGone), remnant{resource: resource, action: action, subreaper: p})
 }
 
-// The "of" method returns the remnants of a resource whose processes are still running.
+// The "of" method returns a resource's failed operations that still have running processes.
 func (l *lingering) of(resource string) []remnant {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,7 +66,7 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 		return nil
 	}
 	return &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
-		e.cfg.Log.Warn("a failed operation has left processes running; they will be killed if they survive when the resource is stopped",
+		e.cfg.Log.Warn("a failed operation has left processes running; any that remain after the resource is stopped will be killed",
 			"resource", op.Resource, "action", op.Action, "parent_pid", p.PID)
 		e.lingering.add(p, op.Resource, op.Action)
 	}}
@@ -124,14 +124,14 @@ func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
 func (e *Executor) killRemnants(remnants []remnant) {
 	for _, r := range remnants {
 		if !r.isGone() {
-			e.cfg.Log.Warn("killing the processes of a failed operation that the stop did not end",
+			e.cfg.Log.Warn("killing leftover processes of a failed operation, because they survived the stop action",
 				"resource", r.resource, "action", r.action, "parent_pid", r.subreaper.PID)
 			exec.KillDescendants(r.subreaper)
 		}
 	}
 }
 
-// awaitRemnants waits until the remnants are gone, the timeout expires or ctx is canceled.
+// awaitRemnants waits until the leftover processes have exited, the timeout expires or ctx is canceled.
 func (e *Executor) awaitRemnants(ctx context.Context, remnants []remnant, timeout time.Duration) {
 	deadline := e.cfg.Clock.Now() + timeout
 	for _, r := range remnants {
