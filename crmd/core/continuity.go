@@ -17,8 +17,8 @@ import (
 // although the other nodes may have formed a quorum in between.
 
 // keptQuorum reports whether this node had quorum throughout a change of the ring. It counts only the votes of nodes
-// that are known to have stayed with this node. A node without a controller is ignored, because only the process
-// group reveals whether a node has been in another ring meanwhile.
+// that are known to have stayed with this node. A node without a controller is ignored, because only the membership of
+// the controllers' process group shows whether a node has been in another ring meanwhile.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -31,9 +31,9 @@ func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	return doubtful == 0 || v.Quorum.TotalVotes >= v.Quorum.Quorum+doubtful
 }
 
-// hasOldMemberWithoutController reports whether a node that was also in the previous ring has no controller. Such a node may have
-// been in another ring meanwhile, and may have given it a quorum to fence this node. The nodes that have just entered
-// the ring are ignored, because this node's earlier quorum did not depend on them.
+// hasOldMemberWithoutController reports whether a node that was also in the previous ring has no controller. Such a
+// node may have been in another ring meanwhile, and its vote may have given that ring the quorum to fence this node.
+// The nodes that have just entered the ring are ignored, because this node's earlier quorum did not depend on them.
 func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	return slices.ContainsFunc(c.view.Peers.All(), func(n *peer.Node) bool {
 		return n.Ring && !n.Online() && !slices.Contains(entered, n)

@@ -34,9 +34,10 @@ type Core struct {
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is this controller's uptime when it cast its most recently delivered vote. No message that follows
-	// the vote was delivered anywhere before that time, so votedAfter limits the age of such a message. The time at
-	// which a message is read says nothing about its age, because the controller may have a backlog.
+	// votedAfter is this controller's uptime when it cast its most recently delivered vote. It gives an upper bound on
+	// the age of later messages: the ring orders all messages, so none that follows the vote was delivered anywhere
+	// before the vote was cast. The time at which a message is read gives no such bound, because the controller may
+	// have a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
 	replacesDCUntil time.Duration
@@ -84,7 +85,7 @@ func rejectCall(v *view.Cluster, ev step.Event) {
 	}
 }
 
-// joinGroupIfReady joins the group once the CIB, the executor's state and the quorum view are
+// joinGroupIfReady joins the controllers' process group once the CIB, the executor's state and the quorum view are
 // known.
 func (c *Core) joinGroupIfReady() {
 	if c.joinRequested || c.node.Left() || c.view.Root == nil || !c.node.Ready() || !c.view.HaveQuorum {

@@ -75,8 +75,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusableNames returns the names of those given daemons whose outage has reached the time limit. The names are
-// separated by spaces.
+// unusableNames returns the names of the given daemons that have been unusable for at least the duration limit. The
+// names are separated by spaces.
 func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -193,16 +193,16 @@ func (c *Core) checkDaemons() {
 		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
 		c.node.ShutDownWithoutDC()
 	}
-	// A node that has asked to be fenced is about to drop out anyway.
+	// A node that has asked to be fenced is about to exit anyway.
 	if d.dropOutAt == 0 && d.unusableNames(v.Now.Mono, withdrawAfter, step.ExecutorDaemon) != "" {
 		c.node.GiveUpShutdown()
 	}
 	c.setDaemonTimer()
 }
 
-// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. In case the DC cannot fence
-// the node, the controller also exits a little later. Exiting alone would not be enough: if the daemon works between
-// its crashes, the restarted controller would rejoin before the node counts as lost.
+// requestOwnFencing asks the DC to fence this node because a local daemon is unusable. In case the DC cannot fence the
+// node, the controller also exits a little later. The request is needed because exiting may not get the node fenced. If
+// the daemon works between its crashes, the restarted controller rejoins before the node counts as lost.
 func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {

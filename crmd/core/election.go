@@ -107,7 +107,7 @@ func (c *Core) onElectionTimeout() {
 	}
 	c.awaitVotes()
 	if slices.Contains(missing, v.Member) {
-		return // A controller whose vote is counted will ask for the decision.
+		return // This controller's own vote is missing, so leave the request to one that has voted.
 	}
 	v.Log(step.Warn, "some controllers have not voted; deciding the election without them", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
@@ -275,8 +275,8 @@ func (c *Core) followsOlderDC() bool {
 }
 
 // preferOverOlderReleases changes this node's vote so that it beats the votes of older releases, if the configuration
-// requires that. The change still matters after the election: when the DC leaves, the same votes decide its
-// successor.
+// requires that. The vote is changed even if the current DC is to keep its role, because the same votes decide the
+// successor when that DC leaves.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
 	// A node that has just booted is often the DC of its own ring. It must not interrupt the cluster's DC.
 	isNewcomer := c.dc != nil && !c.view.Settled

@@ -15,12 +15,13 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// noteEvacuationProgress restarts the timeout of a node's evacuation if the node still has resources and the cluster
-// is making progress. Progress means that an operation is running or has completed. Operations on other nodes count
-// too, because the node's stops may have to wait for them.
+// noteEvacuationProgress extends the time allowed for an evacuation, which moves all resources off a node whose
+// controller keeps crashing. It does so if the node still has resources and the cluster is making progress. Progress
+// means that an operation is running or has completed. Operations on other nodes count too, because the node's stops
+// may have to wait for them.
 //
-// The node's own operations are taken from its join report, not from the CIB. If each of its controllers dies before
-// it can write, the CIB shows an operation as pending forever.
+// The node's own operations are taken from its join report, not from the CIB. If the node's controller always crashes
+// before it can write a result, the CIB shows an operation as pending forever.
 func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	v := c.view
 	if !v.Record(n).Evacuating() || !c.mayRun(n.UUID()) {

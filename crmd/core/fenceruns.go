@@ -13,16 +13,17 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// RecheckFence returns an error if the order for a device run is no longer valid. A run can start its agent several
-// times, for queries and retries, and the target may return in between. Call it before each start that could act.
+// RecheckFence returns an error if the DC's order to run a fence device is no longer valid. A run can execute its fence
+// agent several times, for queries and retries, and the target may rejoin in between. Call RecheckFence before each
+// execution that could fence or unfence the target.
 func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(a) }
 
 // ownRuns returns the fence device runs that this node reports in its vote, or nil if it has none.
 //
-// A run includes the target's boot ID only if the target cannot have rebooted and started resources unnoticed.
-// Normally that holds: either this controller would have seen the new boot, or the target's partition would have
-// fenced this node. It does not hold if a fence device leaves machines running, because this controller could then
-// have survived its own fencing.
+// The report of a run includes the target's boot ID only if the target cannot have rebooted and started resources
+// unnoticed. Normally the target cannot: either this controller would have seen the reboot, or the target's partition
+// would have fenced this node. The boot ID is omitted if some fence device may leave its target running, because this
+// controller could then have survived its own fencing.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

@@ -45,7 +45,7 @@ func answerOf(r *wire.FenceRan) fencing.Answer {
 // onFenceEvent records the new state of a fencing operation. It runs on every node.
 func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	v := c.view
-	e = v.VetFencing(e) // The result may be stale if this node was away while it was in transit.
+	e = v.VetFencing(e) // The result may be stale if this node was away while the result was in transit.
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
 	// If this node is the target, it may have recorded the operation as failed while it was isolated. It must still

@@ -8,8 +8,9 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-// noteIdleNodes marks detached nodes as stopped once the CIB shows that nothing is active on them. The result
-// of the last stop can arrive after the controller's exit.
+// noteIdleNodes checks the nodes whose controllers exited cleanly while resources may have been active. It marks such a
+// node as stopped once the CIB shows that nothing is active on it. The result of the last stop can arrive after the
+// controller's exit.
 func (c *Core) noteIdleNodes() {
 	v := c.view
 	for _, r := range v.Nodes.All() {

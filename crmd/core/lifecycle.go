@@ -40,8 +40,8 @@ func (c *Core) setController(n *peer.Node) {
 	}
 }
 
-// notifyIfBack notifies the DC if a node's return has ended the wait for the confirmation of its fencing. Call
-// it for a node whose fencing was unconfirmed before.
+// notifyIfBack notifies the DC if a fencing target has returned, so that the DC no longer waits for proof that the
+// target is down. Call it for a node that was in the state [nodes.Unconfirmed] before the current event.
 func (c *Core) notifyIfBack(r *nodes.Record) {
 	if c.dc != nil && !r.Is(nodes.Unconfirmed) {
 		e := r.Report().Event
@@ -56,9 +56,9 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	c.checkCrashLoops()
 }
 
-// checkCrashLoops ends each crash loop or evacuation in which the node's controller has stayed up long enough. It
-// then sets the timer for the earliest remaining deadline. That way, a controller that keeps restarting does not
-// delay the return of another controller.
+// checkCrashLoops ends each crash loop or evacuation in which the node's controller has stayed up long enough. It then
+// sets the timer for the earliest remaining deadline. That way, a node whose controller keeps restarting does not delay
+// another node's return to service.
 func (c *Core) checkCrashLoops() {
 	var first nodes.Mark
 	for _, n := range c.view.Peers.All() {
@@ -163,8 +163,9 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && c.mayRun(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
-		// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the
-		// attribute if the node has a resource history, which proves that the node has rejoined since it was cut off.
+		// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the attribute
+		// if the node has a resource history, which proves that the node has rejoined since it was fenced from its
+		// storage or network.
 		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
 			r.AwaitsUnfencing = true
 		}

@@ -50,7 +50,7 @@ func (c *Core) onGroupLost() {
 	c.node.GroupLost()
 }
 
-// onConfigChange handles a change of the group's membership.
+// onConfigChange handles a change in the membership of the controllers' process group.
 func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
@@ -62,8 +62,8 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 				c.node.NoteMissedOrders()
 			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
-			// The new members may have acted for the cluster without this node. A device may answer before the quorum
-			// view of the merged ring arrives.
+			// The new members may have had quorum without this node. Record that now, because a fence device may return
+			// its result before the quorum view of the merged ring arrives.
 			v.Fences.NoteMissedQuorum()
 		}
 	}

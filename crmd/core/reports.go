@@ -47,8 +47,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// A failure cancels a device's earlier report of success only if it is the DC's rejection of that report; see
-		// announceVerdict. Such a rejection is the only kind of failure that names a device.
+		// The DC rejects a device's report of success by announcing a failure; see announceVerdict. No other kind of
+		// failure names a device, and no other kind cancels an earlier report of success.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -95,16 +95,16 @@ func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	return confirmed
 }
 
-// notifyIfDown notifies the DC if a node's fencing is now confirmed. Call it for a node whose
-// fencing was unconfirmed before.
+// notifyIfDown notifies the DC if a node's fencing is now confirmed. Call it for a node that was still waiting for that
+// confirmation before the current event.
 func (c *Core) notifyIfDown(n *peer.Node) {
 	if r := c.view.Record(n); c.dc != nil && r.Is(nodes.Fenced, nodes.CutOff) {
 		c.dc.Down(n, r.Report().Event)
 	}
 }
 
-// confirmIdleTargets confirms the fencing of each node that has survived it, stopped its resources
-// and exited. The result of the last stop can arrive after the controller's exit.
+// confirmIdleTargets confirms the fencing of each target that kept running, but has since stopped its resources and its
+// controller. The result of the last stop can arrive after the controller's exit.
 func (c *Core) confirmIdleTargets() {
 	v := c.view
 	for _, n := range v.Peers.All() {
@@ -160,8 +160,8 @@ func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	c.view.Send(&wire.Message{FenceEvent: &e})
 }
 
-// noteCutOff checks whether a received fencing history lists this node as cut off and not yet
-// unfenced. If so, it notifies package crmd/local.
+// noteCutOff checks whether a received fencing history lists this node as fenced from its storage or network, and not
+// yet unfenced. If so, it notifies package crmd/local.
 func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	c.view.InheritCutOffs()
 	if !h.ListsCutOff {

@@ -3,8 +3,9 @@
 
 package core
 
-// noteMissedTakeover remembers that absent nodes may have taken over while this node had no quorum. When quorum
-// returns, it tells the DC if that is this controller. Any other DC judges by what its own controller has seen.
+// noteMissedTakeover remembers that absent nodes may have taken over the resources while this node had no quorum. If
+// this node is the DC when quorum returns, it then distrusts what the CIB says about the absent nodes. A DC on another
+// node is not told, and relies on its own observations.
 func (c *Core) noteMissedTakeover() {
 	switch {
 	case c.node.MayMissTakeover():
