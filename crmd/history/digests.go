@@ -15,9 +15,9 @@ import (
 )
 
 // CompleteDigests adds the digests that depend on the agent's metadata to the records that were built without it, such
-// as those that [Node.Restore] builds. Without a restart digest, any parameter change would restart the resource instead
-// of reloading it. The method considers only the records of the parameters that the resource runs with. It returns the
-// records that it has changed.
+// as those that [Node.Restore] builds. Without a restart digest, any parameter change would restart the resource
+// instead of reloading it. The method updates a record only if its parameter digest matches the parameters that the
+// resource is running with. It returns the records that it has changed.
 func (r *Resource) CompleteDigests(meta *Metadata) []*etree.Element {
 	complete := document.New("lrm_rsc_op")
 	setDigests(complete, lrmd.Op{Action: "start", Params: r.Started}, meta)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file decides which failures of a resource have a record.
+// This file decides which of a resource's failures are kept as operation records.
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
@@ -92,8 +92,8 @@ func isSuccess(record *etree.Element) bool {
 
 // EndMonitor notes that the recurring operation with the given operation key was canceled or replaced. Call it before
 // the operation's regular record is deleted or overwritten. If the resource's last failure comes from that operation,
-// and no one-shot operation has followed, the method marks the failure's record and returns it. Otherwise it returns
-// nil, as it does if r is nil.
+// and no one-shot operation has followed, the method marks the last_failure record as canceled and returns it.
+// Otherwise, or if r is nil, it returns nil.
 func (r *Resource) EndMonitor(key string) *etree.Element {
 	if r == nil {
 		return nil
@@ -108,7 +108,7 @@ func (r *Resource) EndMonitor(key string) *etree.Element {
 
 // DropClearedFailures removes the failures of one-shot operations that have already been cleared from the CIB.
 // [Node.Restore] brings such failures back, because the executor keeps the last result of each action. A failure counts
-// as cleared if the given node_state element lacks it but has a later operation of the same resource.
+// as cleared if the given node_state element lacks the failure but has a later operation of the same resource.
 func (n *Node) DropClearedFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {

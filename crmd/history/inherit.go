@@ -65,9 +65,9 @@ func (r *Resource) lastRecord() *etree.Element {
 	return r.Records[r.ID+"_last_0"]
 }
 
-// staysPromoted reports whether the record of a result must state that the instance may still be promoted. That is
-// needed if the previous record showed that role and the result shows no role, because the new record replaces the
-// previous one.
+// staysPromoted reports whether the record of a result must state that the instance may still be promoted. That is the
+// case if the previous record showed the promoted role and the result does not reveal a role. The role would otherwise
+// be lost, because the new record replaces the previous one.
 func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":

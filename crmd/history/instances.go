@@ -27,8 +27,8 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 func (n *Node) ExpectArrival(id string) { n.arriving[id] = true }
 
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
-// arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, as it is
-// if an older release has left it running.
+// arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
+// example because an older release has left it running.
 //
 // A failed probe alone does not put a resource on the list. If it did, setting resource-discovery=never and cleaning up
 // would no longer get rid of the probe failure.
@@ -59,7 +59,7 @@ func (n *Node) Suspect(id string) {
 	}
 }
 
-// copyInstance updates the fields of r that mirror its instance.
+// copyInstance sets r.Started and r.StartedBy to the parameters and agent that the resource may be running with.
 func (n *Node) copyInstance(r *Resource) {
 	i := n.instances[r.ID]
 	r.Started, r.StartedBy = i.Params, i.Agent

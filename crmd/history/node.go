@@ -119,8 +119,8 @@ func Runs(last *etree.Element) bool {
 	case "stop":
 		return rc != "0" && document.Get(last, "known-active") != "false"
 	case "monitor":
-		// A pending reload and a pending probe are both recorded as monitors. Only the reload expects the exit code for
-		// success, and it means that the resource is running.
+		// A pending reload and a pending probe are both recorded as monitors. The expected exit code tells them apart:
+		// only a reload expects success. A pending reload means that the resource is running.
 		key, err := graph.ParseKey(document.Get(last, "transition-key"))
 		return !showsNotRunning(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
 	}
@@ -141,7 +141,8 @@ func showsNotRunning(probe *etree.Element) bool {
 	return false
 }
 
-// stoppedExitCodes lists the exit codes of a probe that the scheduler reads as "stopped". It plans no stop after them.
+// stoppedExitCodes lists the exit codes of a probe that the scheduler reads as "stopped". The scheduler plans no stop
+// after such a probe.
 var stoppedExitCodes = []lrmd.ExitCode{outcome.NotRunning, outcome.NotInstalled, outcome.InvalidParam}
 
 // A Node is the operation history of this node.
@@ -299,8 +300,8 @@ var conclusiveExitCodes = []lrmd.ExitCode{
 // Restore rebuilds the history from a snapshot of the executor. Operations that are still
 // running become pending records.
 //
-// If the CIB has a record with the same transition key and call ID, Restore keeps that
-// record. Its digests cannot be recomputed without the agent's metadata.
+// If the CIB has a record with the same transition key and call ID, Restore keeps that record. The record's digests
+// cannot be recomputed without the agent's metadata.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
 	for id := range n.resources {

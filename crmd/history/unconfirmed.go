@@ -7,8 +7,8 @@ package history
 // the resource is still running.
 func (n *Node) DropUnconfirmed(id string) { delete(n.unconfirmed, id) }
 
-// HasOnlyFailed reports whether a resource has no history, was never seen active, and is suspected to be active because
-// a probe or stop has failed.
+// HasOnlyFailed reports whether a failed probe or stop is the only reason to think that a resource may be active. Such
+// a resource has no history and was never seen active.
 func (n *Node) HasOnlyFailed(id string) bool {
 	i := n.instances[id]
 	return n.resources[id] == nil && i.Failed && !i.Known()
