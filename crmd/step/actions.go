@@ -42,7 +42,7 @@ const (
 type (
 	// JoinGroup joins the controllers' process group.
 	JoinGroup struct{}
-	// LeaveGroup leaves the group cleanly and ends the controller. The controller exits with Err, if it is set.
+	// LeaveGroup leaves the process group cleanly and ends the controller. The controller exits with Err, if it is set.
 	LeaveGroup struct {
 		Why    string
 		Err    error
@@ -92,15 +92,14 @@ type (
 	Confirm struct{ Confirm transition.Confirm }
 	// Abort ends the transition early.
 	Abort struct{ Abort transition.Abort }
-	// Attach makes this node hold the connection to a remote node. The shell maintains a
-	// session with the remote node until [Detach] or [RemoteLost]. An [LRMSnapshot]
-	// arrives each time a session is established.
+	// Attach connects this node to a remote node. The shell maintains a session with the remote node until [Detach] or
+	// [RemoteLost]. An [LRMSnapshot] arrives each time a session is established.
 	Attach struct {
 		On     Machine
 		Node   string
 		Params map[string]string // the parameters of the connection resource
 	}
-	// Detach ends an attachment. Outstanding requests to the remote node are not answered.
+	// Detach closes a connection that [Attach] has opened. Outstanding requests to the remote node are not answered.
 	Detach struct{ On Machine }
 	// Execute runs an operation. An [Accepted] event acknowledges it, and the results
 	// arrive as [LRMResult] events.
@@ -153,7 +152,8 @@ type (
 		IfQuorate bool
 		// DecidedAt is when the core decided to feed the watchdog. The shell must drop the action if it is too old.
 		DecidedAt time.Duration
-		// Lease is the current lease. It is kept for the next controller of this boot.
+		// Lease is the current watchdog lease. The shell stores it until the next reboot, so that a restarted
+		// controller can continue the lease.
 		Lease Lease
 	}
 	// Alert runs an alert agent in the background.
@@ -195,7 +195,7 @@ type (
 	Draining struct{ WaitsFor string }
 	// Panic resets the machine at once, without stopping anything.
 	Panic struct{ Why error }
-	// Exit ends the controller without leaving the group.
+	// Exit ends the controller without leaving the process group, so that the other nodes do not see a clean exit.
 	Exit struct{ Err error }
 )
 

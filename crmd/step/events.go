@@ -28,7 +28,7 @@ type Time struct {
 // An Event is an input to the controller's core.
 type Event interface{ event() }
 
-// Events from the ring and the controllers' group.
+// Events from the ring and the controllers' process group.
 type (
 	// GroupJoined reports this controller's member ID in the group. [ConfigChange] events follow it.
 	GroupJoined struct{ Self messaging.MemberID }
@@ -88,7 +88,8 @@ type (
 
 // Events from the executor and from agents.
 type (
-	// LRMSnapshot delivers an executor's state, at startup and each time its watch is reestablished.
+	// LRMSnapshot delivers an executor's state, at startup and each time the shell subscribes to the executor's results
+	// again.
 	LRMSnapshot struct {
 		On       Machine
 		Snapshot lrmd.Snapshot

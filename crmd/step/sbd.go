@@ -8,8 +8,8 @@ import "time"
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
-	// The Sound field is set if this node is certainly not being fenced. The engine clears the
-	// field unless the messaging daemon confirms that the node has quorum.
+	// The Sound field is set if this node is certainly not being fenced. The shell clears the field unless the
+	// messaging daemon confirms that the node has quorum.
 	Sound bool
 	// DecidedAt is when the core created this action. The shell must drop the action if it is too old.
 	DecidedAt time.Duration
@@ -19,7 +19,7 @@ type Vouch struct {
 
 // Vouched is the result of a [Vouch] action.
 type Vouched struct {
-	Watcher string // the program that watches this node's mailboxes, or ""
+	Watcher string // the program that watches this node's slots on the SBD disks, or ""
 	Err     error
 }
 
