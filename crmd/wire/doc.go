@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package wire defines the messages that controllers exchange in the group "crmd", and their encoding. All
+// Package wire defines the messages that controllers exchange in the process group "crmd", and their encoding. All
 // controllers receive every message in the same order. A message for a single controller names it in the field To.
 //
 // # Versions
@@ -17,9 +17,9 @@
 //	if group.Version() >= 2 { … }         // before using a feature of version 2
 //	why := request.Speaks.Refusal(name)   // the DC refuses a node without a common version
 //
-// Give a new message type or field the tag since:"N", where N is Newest. If the last release already supports
-// Newest, increment Newest first. While any member is older, Encode omits such a field and refuses such a message
-// with [ErrLater], so the sender needs a fallback.
+// Give a new message type or field the tag since:"N", where N is Newest. If the last release already supports Newest,
+// increment Newest first. While any member supports only versions below N, Encode omits such a field and refuses such a
+// message with [ErrLater], so the sender needs a fallback.
 //
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and

@@ -59,7 +59,8 @@ type Message struct {
 // OutageSince is the first version that has [Outage].
 const OutageSince = 3
 
-// RecordsSince is the first version whose controllers keep and check self-fencing records.
+// RecordsSince is the first version whose controllers keep and check self-fencing records. Such a record is a node
+// attribute which states that the node resets itself through a watchdog or SBD.
 const RecordsSince = 3
 
 // An Outage tells the DC which of the sender's daemons are unusable, so that the DC can show that in the cluster
@@ -86,7 +87,7 @@ type Vote struct {
 	Fencing *FenceRuns `codec:",omitempty"`
 }
 
-// FenceRuns lists the device runs of one node.
+// FenceRuns lists one node's runs of fence devices.
 type FenceRuns struct{ Runs []FenceRunReport }
 
 // A FenceRunReport describes a device run that is in progress or has just succeeded; see fencing.RunReport.
@@ -111,7 +112,8 @@ type Offer struct {
 	Speaks
 	JoinID int
 	To     []messaging.MemberID
-	// Settled is set if the cluster has completed its cold start.
+	// Settled is set if the cluster has completed its cold start, in which the DC waits for all nodes or for
+	// dc-deadtime.
 	Settled bool
 }
 
@@ -195,7 +197,7 @@ type FenceEvent struct {
 	Abandoned, Joined, Back bool
 	// Cause classifies a failure. Earlier releases ignore it.
 	Cause string
-	// BootID identifies the incarnation of the target, if it is known. Earlier releases ignore it.
+	// BootID identifies the boot of the target's machine, if it is known. Earlier releases ignore it.
 	BootID string `codec:",omitempty"`
 }
 
@@ -206,9 +208,9 @@ type FenceManual struct{ Target, Client, Origin string }
 type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
-	// CutOff lists the nodes that a device has cut off and that have not been unfenced
-	// since. Users can clear the history, but not this list. Earlier releases do not send
-	// the list, so ListsCutOff says whether it was sent.
+	// CutOff lists the nodes that were fenced from their storage or network, and have not been unfenced since. Users
+	// can clear the history, but not this list. Earlier releases do not send the list, so ListsCutOff says whether it
+	// was sent.
 	CutOff      []string `codec:",omitempty"`
 	ListsCutOff bool     `codec:",omitempty"`
 }
