@@ -23,7 +23,7 @@ func (l *machine) listActive(except ...string) {
 }
 
 // unconfigured returns those of the given resources that are not in the configuration. An administrator who cleans up
-// such a resource, usually in maintenance mode, asks the cluster to give it up and leave it running. If the history is
+// such a resource, usually in maintenance mode, asks the cluster to forget it and leave it running. If the history is
 // lost in any other way, the resource stays on the list of active resources and is stopped.
 func (l *machine) unconfigured(ids []string) []string {
 	if l.Root == nil {
@@ -35,7 +35,7 @@ func (l *machine) unconfigured(ids []string) []string {
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		if base := status.StripInstance(id); base != id {
-			id = base + ":0" // An instance beyond clone-max is not given up, because its clone is still configured.
+			id = base + ":0" // An instance beyond clone-max is not forgotten, because its clone is still configured.
 		}
 		return config.IsConfigured(id, l.on != 0)
 	})

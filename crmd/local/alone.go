@@ -17,8 +17,8 @@ const (
 	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
 	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
 	// messagingTimeout is how long the node waits for its messaging daemon to return. It is shorter than
-	// link.RestartGrace, the 1.1 s after which the other nodes give up on a node whose kernel refuses their packets.
-	// From then on, they expect this node to be stopping its resources.
+	// link.RestartGrace (1.1 s), which is how long the other nodes wait for the daemon while this node's kernel refuses
+	// their packets. After that time, they expect this node to be stopping its resources.
 	messagingTimeout = 950 * time.Millisecond
 )
 
@@ -47,8 +47,8 @@ func (l *Node) onMessagingTimeout() {
 	l.stopAll()
 }
 
-// GroupJoined ends the mode in which the node stops its resources without a DC, once the node is in the group and has a
-// view of the ring. The mode continues if the node is shutting down, withdrawing or fenced.
+// GroupJoined ends the mode in which the node stops its resources without a DC, once the controller is in the process
+// group and has a view of the ring. The mode continues if the node is shutting down, withdrawing or fenced.
 func (l *Node) GroupJoined() {
 	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false
@@ -70,7 +70,7 @@ func (l *Node) QuorumLost() {
 	l.stopAll()
 }
 
-// shutDownAlone begins to stop this node's resources if the node is shutting down and no DC can drain it.
+// shutDownAlone begins to stop this node's resources if the node is shutting down and no DC can order the stops.
 func (l *Node) shutDownAlone() {
 	if len(l.shutdown) == 0 || l.alone || l.leaving {
 		return

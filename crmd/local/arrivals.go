@@ -30,9 +30,9 @@ func (l *Node) noteMigratableResources() {
 	}
 }
 
-// noteMigrationOrder prepares for a migration to this node, or to a remote node that it holds. Call it for every
-// action, whichever node is to run it. Remote connection resources are ignored, because they arrive only through an
-// action on this node.
+// noteMigrationOrder prepares for a migration to this node, or to a remote node whose connection runs here. Call it for
+// every action, whichever node is to run it. Remote connection resources are ignored, because they arrive only through
+// an action on this node.
 func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	a := &m.Action
 	if a.Operation != "migrate_to" || a.OfConnection() {
@@ -64,10 +64,9 @@ func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost only because all absent nodes have shut down or been fenced. No other
-// partition can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not
-// reset when a cluster is stopped one node at a time. A node that only the CIB lists is ignored, unless it is known
-// to have joined.
+// isQuorumDown reports whether quorum is lost and all absent nodes have shut down or been fenced. No other partition
+// can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not reset when a
+// cluster is stopped one node at a time. A node that only the CIB lists is ignored, unless it is known to have joined.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

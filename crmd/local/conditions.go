@@ -37,7 +37,8 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 		n := l.Peers.ByName(name)
 		return n != nil && n.Ring
 	}
-	// A boot ID marks the first step of a level. Some first steps have no boot ID, so check the log too.
+	// An order with a boot ID is for the first device of a fencing level. The order for a first device may also lack
+	// the boot ID, so check this node's record of the fencing operation too.
 	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op)
 	if run.Action == "on" || !begins || l.Fences.ClientAsks(run.Target, isHere) {
 		return ""

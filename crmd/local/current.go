@@ -17,7 +17,7 @@ import (
 // Having quorum does not prove that this node's CIB has every acknowledged write. The quorum may include a node whose
 // CIB daemon is not running. That node may have the only copy of a change, such as maintenance mode, a revoked ticket
 // or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB daemon whether the
-// CIB is current. So does every controller that relies on self-fencing records.
+// CIB is current. So does every controller that relies on self-fencing records (see selffence.go).
 
 // whyOutdated is the reason for a failed fencing while [Node.mayLackWrites] is true.
 const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes in the ring"
@@ -65,7 +65,7 @@ func (l *Node) onCIBChecked(v cib.Version, err error) {
 	c := &l.cibCheck
 	c.token, c.settled, c.passed, c.version = 0, true, err == nil, v
 	l.CIBCheck.Answered(c.passed, l.Now.Mono)
-	if l.mayLackWrites() { // Retry after a success too: if the CIB is replaced, that version may never arrive.
+	if l.mayLackWrites() { // Retry after a success too, because version v may never arrive if the CIB is replaced.
 		c.delay = min(max(2*c.delay, firstCheckDelay), rewriteDelay)
 		c.retryAt = l.Now.Mono + c.delay
 		l.Emit(step.SetTimer{Name: timerCIBCheck, At: c.retryAt})
@@ -78,8 +78,8 @@ func (l *Node) mayLackWrites() bool {
 	return l.Quorum.Quorate && (!c.passed || l.Version.Compare(c.version) < 0)
 }
 
-// showOutdatedCIB sets or deletes the node attribute [crmd.AttrOutdatedCIB]. It does not set the attribute if the CIB
-// is unconfirmed only briefly, which is normal while nodes start.
+// showOutdatedCIB sets or deletes the node attribute [crmd.AttrOutdatedCIB]. It sets the attribute only if the CIB
+// daemon has repeatedly failed to confirm that the CIB is current. A few such failures are normal while nodes start.
 func (l *Node) showOutdatedCIB() {
 	shown := l.Seen.Attr(l.uuid, crmd.AttrOutdatedCIB) != ""
 	wanted := l.DC == l.Member && l.DistrustsCIB() && (shown || l.cibCheck.delay == rewriteDelay)
@@ -89,7 +89,7 @@ func (l *Node) showOutdatedCIB() {
 	up := cib.AttrUpdate{Node: l.name, Name: crmd.AttrOutdatedCIB, Delete: true}
 	if wanted {
 		up.Value, up.Delete = "true", false
-		l.Log(step.Warn, "this DC starts, promotes and fences nothing, because "+whyOutdated)
+		l.Log(step.Warn, "this DC will not start or promote resources or fence nodes, because "+whyOutdated)
 	}
 	l.showOutdatedAt = l.Now.Mono + rewriteDelay
 	l.Emit(step.Attr{Token: l.NextToken(), Up: up})

@@ -82,7 +82,7 @@ func (l *Node) isGuest(name string) bool {
 	return len(holders) > 0 && document.Get(l.HistoryOf(holders[0].UUID(), name), "container") != ""
 }
 
-// checkNext starts the next check. It abandons the round if a fencing is in progress, because the fencing
+// checkNext starts the next check. It abandons the round if a fencing operation is in progress, because that operation
 // needs the devices.
 func (l *Node) checkNext() {
 	p := &l.prover

@@ -10,15 +10,15 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveDeviceRival reports whether nodes that miss this node's CIB writes could get quorum from a quorum device,
-// without meeting any node that has those writes. They would then rely on the self-fencing records in their own CIB,
-// so a retraction does not release this node from its record.
+// mayHaveDeviceRival reports whether a quorum device could give quorum to a partition in which no node has this node's
+// latest CIB writes. Such a partition would rely on an old copy of this node's self-fencing record (see selffence.go).
+// This node must then stay able to fence itself even after it has retracted the record.
 func (l *Node) mayHaveDeviceRival() bool {
 	q := &l.Quorum
 	if !slices.Contains(q.Flags, "Qdevice") {
 		return false
 	}
-	var unavailable uint32 // the votes that a rival cannot get
+	var unavailable uint32 // the votes that such a partition cannot get
 	for _, n := range q.Nodes {
 		if !l.mayJoinDeviceRival(n) {
 			unavailable += n.Votes
@@ -29,10 +29,12 @@ func (l *Node) mayHaveDeviceRival() bool {
 
 // mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
 //
-// A node that was fenced counts, because it may boot by itself, or may have been idle and never been reset. So does a
-// ring member whose CIB daemon may not be running. A node that left cleanly is ignored. Otherwise the last node
-// would be reset whenever a cluster is stopped in maintenance mode. With wait_for_all, a node outside the ring cannot
-// regain quorum alone, but a ring member may never lose it.
+// The result is true for a fenced node, because it may boot by itself, or may have been idle and never been reset. It
+// is also true for a ring member whose CIB daemon may not be running.
+//
+// The result is false for a node that left cleanly. Otherwise the last node would be reset whenever a cluster is
+// stopped in maintenance mode. With wait_for_all, it is also false for a node outside the ring, which cannot regain
+// quorum alone. That exception does not cover ring members, because they may keep the quorum that they have.
 func (l *Node) mayJoinDeviceRival(n messaging.Node) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

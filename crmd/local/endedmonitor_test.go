@@ -105,8 +105,9 @@ func TestCancelMarksFailureRecordAsCanceled(t *testing.T) {
 	}
 }
 
-// The CIB merges a new failure into the record of the previous one, which keeps the marks.
-func TestNewFailureDoesNotInheritMarks(t *testing.T) {
+// Canceling a monitor marks its failure record as canceled. The CIB merges a new failure into that record, so the mark
+// remains. The scheduler must still see the new failure and a running monitor.
+func TestNewFailureDoesNotCountAsCanceled(t *testing.T) {
 	l := nodeWithMonitorResults(t, "restart", outcome.GenericError, outcome.OK)
 	monitorEndings["canceled"](l)
 	merged := l.history.Resource("fs").Records["fs_last_failure_0"]

@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file reads the evidence that a node fences itself. The file selffence.go explains and writes it.
+// This file reads self-fencing records, the node attributes which state that a node resets itself through a watchdog or
+// SBD. The file selffence.go explains and writes them.
 
 // A method is a way in which a node fences itself. Its value is the name of the node attribute.
 type method string
@@ -112,10 +113,9 @@ func (l *Node) evidence(m method, uuid string) string {
 	return cmp.Or(l.storedRecord(m, uuid), l.reportedRecord(m, uuid))
 }
 
-// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m. A self-fencing
-// record is not enough if the node_state element contradicts it, because the record may have been restored from an old
-// backup. Nor is it enough if the node has left cleanly with active resources, even if its record has not been
-// retracted yet.
+// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m. The node's
+// self-fencing record is ignored in two cases. One is that the node_state element contradicts the record, which may
+// have been restored from an old backup. The other is that the node has left cleanly with active resources.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// The node may have been removed from the nodelist, and may still compute its quorum from the old nodelist.
@@ -150,7 +150,7 @@ func (l *Node) isWaitingToArm(uuid string) bool {
 }
 
 // hasDetached reports whether a node's controller has exited cleanly, possibly leaving resources active. It also
-// consults the CIB, because the other controller may have exited before this one started.
+// consults the CIB, because that node's controller may have exited before the local controller started.
 func (l *Node) hasDetached(n *peer.Node) bool {
 	r := l.Record(n)
 	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
@@ -184,7 +184,7 @@ func (l *Node) timeoutOf(uuid string) time.Duration {
 // ownLease argument is the lease length of the waiting node. The target's lease length may differ
 // while the timeouts are being changed, so the longer lease counts.
 func (l *Node) waitWith(target string, ownLease time.Duration) time.Duration {
-	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // other values mean no extra wait
+	recorded, _ := time.ParseDuration(l.storedRecord(byWatchdog, target)) // a value that is not a duration counts as 0
 	return max(recorded, resetTime(l.timeoutOf(target), max(ownLease, fencing.Lease(l.NodeState(target)))))
 }
 

@@ -83,8 +83,8 @@ func (l *Node) exemptOrphans() {
 	}
 }
 
-// findPrerequisites returns the operation keys of the actions that have to run although their resources need no quorum.
-// Such a resource must not outlive another one that it depends on.
+// findPrerequisites returns the operation keys of the actions that must precede the required stops. Those actions run
+// even if their resources need no quorum, because a resource must stop before the resources that it depends on.
 func (l *Node) findPrerequisites(host selfstop.Node) map[string]bool {
 	needsNoQuorum := func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUntilShutdown && !l.mustStop(r.ID) }
 	if !slices.ContainsFunc(host.Active, needsNoQuorum) {

@@ -20,7 +20,7 @@ import (
 
 // exitAfterFencing ends the controller of a node that is still running after it was fenced, once the node has stopped
 // its resources. Normally the controller leaves cleanly, and the other nodes start those resources. If unmanaged
-// resources are still active, it exits without leaving the group, so that the node counts as lost.
+// resources are still active, it exits without leaving the process group, so that the node counts as lost.
 func (l *Node) exitAfterFencing() {
 	if l.anyActive() {
 		l.halt()
@@ -44,16 +44,15 @@ func (l *Node) reset() {
 	l.halt()
 }
 
-// halt ends the controller without leaving the group, so that the other nodes consider it lost.
+// halt ends the controller without leaving the process group, so that the other nodes consider it lost.
 func (l *Node) halt() {
 	l.leaving = true
 	l.Emit(step.Exit{Err: ErrFenced})
 	l.Input(fsa.InHalt, "this node was fenced")
 }
 
-// abandonShutdown ends a shutdown that cannot be completed. The controller exits without leaving
-// the group, so that the other nodes consider it lost and do not assume that its resources have
-// stopped.
+// abandonShutdown ends a shutdown that cannot be completed. The controller exits without leaving the process group, so
+// that the other nodes consider it lost and do not assume that its resources have stopped.
 func (l *Node) abandonShutdown(why string) {
 	l.Log(step.Error, "exiting without completing the shutdown; resources may still be active",
 		"why", why, "waited_for", l.shutdownBlocker())

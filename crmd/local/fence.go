@@ -138,9 +138,8 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return l.whyUnneeded(run)
 }
 
-// A deferredRun is an unfencing order that waits for this node to receive a newer configuration.
-// With the old parameters, the device could grant access to the wrong disk, and the target would
-// still count as unfenced.
+// A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old
+// parameters, the device could grant access to the wrong disk, and the target would still count as unfenced.
 type deferredRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
@@ -218,19 +217,20 @@ func (l *Node) OnFenced(e fencing.Event) {
 	}
 }
 
-const straysWhy = "the stack was restarted under running services, which are not probed yet"
+const straysWhy = "the cluster stack was restarted while resources kept running, and they are not probed yet"
 
-// OnCutOff is called when this node learns that a fence device cut it off from its disks while it was away. It resets
-// the machine if resources from before the fencing are still running. The cluster unfences a node before it probes the
-// node's resources, so those resources could otherwise write to the disks again.
+// OnCutOff is called when this node learns that a fence device revoked its disk access while it was out of the cluster.
+// It resets the machine if resources from before the fencing are still running. The cluster unfences a node before it
+// probes the node's resources, so those resources could otherwise write to the disks again.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() && l.usesUnfencing() {
 		l.resetAfterFencing(straysWhy)
 	}
 }
 
-// usesUnfencing reports whether the configuration enables unfencing. If it does not, the caller must ignore that this
-// node was once cut off. Only an unfencing clears that state, so it would otherwise last forever, even across reboots.
+// usesUnfencing reports whether the configuration enables unfencing. If it does not, the caller must ignore any record
+// that this node was fenced from its storage. Only an unfencing clears such a record, so the record would last forever,
+// even across reboots.
 func (l *Node) usesUnfencing() bool {
 	if slices.ContainsFunc(l.Devices(""), func(d fencing.Device) bool { return d.Unfences }) {
 		return true
@@ -239,9 +239,8 @@ func (l *Node) usesUnfencing() bool {
 	return err != nil || c.EnableUnfencing
 }
 
-// OnFenceHistory calls [Node.OnCutOff] if a fencing history suggests that this node was
-// cut off. It is needed for peers of earlier releases, which send nothing but their
-// history.
+// OnFenceHistory calls [Node.OnCutOff] if a fencing history suggests that this node was fenced from its storage or
+// network. It is needed for peers of earlier releases, which send nothing but their history.
 func (l *Node) OnFenceHistory() {
 	if l.WasLastCutOff(l.name) {
 		l.OnCutOff()

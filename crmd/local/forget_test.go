@@ -47,14 +47,15 @@ func TestLostStartIsRepeatedAfterRefresh(t *testing.T) {
 	}
 }
 
-// An operation is canceled while the controller's watch on the executor is down. Its pending record must be withdrawn.
+// An operation is canceled while the controller is not receiving the executor's results. Its pending record must be
+// withdrawn.
 func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.invokeOp(stopOfFS)
 	l.Answered(takeRequests(l)[0].Token, 1, nil)
-	// The watch breaks, and a refresh cancels the queued stop before the next watch begins.
+	// The connection to the executor breaks, and a refresh cancels the queued stop before it is reestablished.
 	l.eraseHistory("fs", func(cib.Version, error) {})
 	l.Answered(l.Take()[0].(step.ForgetRsc).Token, 0, nil)
 	l.Take()

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// underRunningName returns the action with the name under which its instance runs on this machine. That is the action's
-// long ID if the instance was started while its clone was globally unique. An action that needs a certificate keeps
-// its name, because the certificate states that name.
+// underRunningName returns action a, changed if necessary to use the resource ID under which the clone instance is
+// running. An instance that was started while its clone was globally unique runs under its long ID, such as "ip:0". An
+// action that needs a certificate is not changed, because the certificate contains the resource ID.
 func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 	certified := []string{"start", "promote", "migrate_to", "migrate_from"}
 	if a.Primitive == nil || a.Primitive.LongID == "" || slices.Contains(certified, a.Operation) {
@@ -54,8 +54,8 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	own := l.operationParams(op)
 	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
 	for name, value := range op.Params {
-		// Use the current value in place of a secret, because the secret may have been deleted since the start. Only
-		// a stop can run with a missing secret.
+		// If a parameter was a secret at the start, use its current value, because the secret may have been deleted
+		// since. Only a stop can run with a missing secret.
 		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
 			addressed.Params[name] = value
 		}

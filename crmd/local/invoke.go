@@ -33,7 +33,7 @@ func (l *machine) invoke(m *wire.Invoke) {
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
 		l.ack(m.Key, "with fencing enabled, a node without quorum starts, promotes and migrates nothing", cib.Version{})
 	case l.runsUnseenOp(a.Primitive.ID):
-		l.ack(m.Key, "an operation from before the connection is still running", cib.Version{})
+		l.ack(m.Key, "the remote node is still running an operation that began before this connection", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
@@ -58,9 +58,9 @@ func (l *machine) invoke(m *wire.Invoke) {
 }
 
 // runsUnseenOp reports whether a remote node is still running an operation of the resource from before this node
-// connected to it. The DC may not have known of that operation when it planned the next action. That action must not be
-// submitted: it would time out in the executor's queue, and its pending record would hide the running operation from
-// the scheduler.
+// connected to it. The DC may not have known of that operation when it planned the next action. The next action must
+// not be submitted: it would time out in the executor's queue, and its pending record would hide the running operation
+// from the scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -159,8 +159,8 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 
 // withErasureNotice wraps the callback of a write that erases a resource's history. The wrapper also tells the DC that
 // the resource's last operation has ended. Without this notice, a DC whose CIB daemon is down would never see the
-// result. It would record a timeout, and a stop that times out gets the node fenced. A DC that has already seen the
-// result ignores the notice.
+// result. That DC would record a timeout, and a stop that times out gets the node fenced. A DC that has already seen
+// the result ignores the notice.
 //
 // No notice is sent for a migrate_to, because the record of its timeout makes the scheduler check the target node.
 func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, error)) func(cib.Version, error) {
@@ -229,7 +229,7 @@ func (l *machine) recordThenExecute(op lrmd.Op) {
 			delete(l.unfinishedOps, op.UserData)
 			delete(l.unacknowledged, op.UserData)
 			l.dropCanceled(op)
-			l.ack(op.UserData, "another operation has overtaken it", cib.Version{})
+			l.ack(op.UserData, "a later operation of the same resource has superseded this one", cib.Version{})
 		case err != nil:
 			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))
 		default:

@@ -88,7 +88,7 @@ func (l *Node) Proceed() {
 				l.writesFor = 0
 			}
 			if l.joined == id && !l.leaving && err == nil {
-				l.sendConfirm(id, true, v) // after an error, the DC repeats its request
+				l.sendConfirm(id, true, v) // after an error, the DC asks for the history again
 			}
 		})
 		return
@@ -101,8 +101,8 @@ func (l *Node) Proceed() {
 const bootAttrSince = 3
 
 // dropOutdatedBootID deletes the boot ID from this node's transient attributes if it dates from an earlier boot. This
-// is needed only under a DC of an older release, which does not maintain that attribute. A later DC would take the
-// stale ID as a sign of a reboot, and would delete valid attributes such as promotion scores.
+// is needed only under a DC of an older release, which does not maintain that attribute. A DC of a newer release would
+// take the stale ID as a sign of a reboot, and would delete valid attributes such as promotion scores.
 func (l *Node) dropOutdatedBootID() {
 	recorded := l.Seen.Attr(l.uuid, nodes.BootIDAttr)
 	if recorded != "" && recorded != l.Cfg.BootID && l.Speakers.NewestOf(l.DC) < bootAttrSince {

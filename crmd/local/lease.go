@@ -31,9 +31,9 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// These fields are the lease lengths that the CIB recorded for this node (see recordedLease) at sentAt, at echoedAt
-	// and at the start of the lease. A length is used only after later echoes have proved that the other members
-	// received it too.
+	// sentLimit, echoedLimit and limit hold the lease length that the CIB recorded for this node (see recordedLease) at
+	// the times sentAt, echoedAt and from, respectively. A recorded length takes effect only after later echoes have
+	// proved that the other members have received the CIB change too.
 	sentLimit, echoedLimit, limit time.Duration
 }
 

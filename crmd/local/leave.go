@@ -21,7 +21,7 @@ import (
 // mode, the node first retracts its self-fencing records. Otherwise the other nodes would keep
 // relying on a watchdog that is disarmed.
 
-// retractionTimeout is how long a leaving node waits until its records are retracted.
+// retractionTimeout is how long a leaving node waits until its self-fencing records are retracted.
 const retractionTimeout = 5 * time.Second
 
 // A departure is a clean exit that has begun.
@@ -39,7 +39,7 @@ func (l *Node) leave(why string) {
 	l.leaveWith(why, err)
 }
 
-// leaveWith leaves the group cleanly and ends the controller with err.
+// leaveWith leaves the process group cleanly and ends the controller with err.
 func (l *Node) leaveWith(why string, err error) {
 	if l.leaving {
 		return
@@ -86,7 +86,7 @@ func (l *Node) retractIfDetaching() {
 	l.SyncRecords()
 }
 
-// continueDeparture leaves the group unless the node is waiting for its records to be retracted.
+// continueDeparture leaves the process group unless the node is waiting for its self-fencing records to be retracted.
 func (l *Node) continueDeparture() {
 	d := l.departure
 	if d == nil {
@@ -115,10 +115,10 @@ func (l *Node) continueDeparture() {
 	l.Input(fsa.InTerminate, d.why)
 }
 
-// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition
-// relies on a poison pill. That partition would not see this node leave, so the node must keep watching the SBD
-// disks. A controller that never held a lease has never been in a ring with quorum, so no migration to its node can
-// have been planned.
+// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition may
+// fence this node with an SBD poison pill. That partition would not see this node leave, so the node must keep watching
+// the SBD disks. The result is false if this controller has never held a watchdog lease. It has then never been in a
+// ring with quorum, so no migration to this node can have been planned.
 func (l *Node) mayMissArrivalWithSBD() bool {
 	unseen := !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)

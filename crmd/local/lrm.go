@@ -24,8 +24,8 @@ const maxHeld = 1024
 // compareAfter is the delay before this node's history is compared with the CIB.
 const compareAfter = time.Second
 
-// onSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor
-// begins.
+// onSnapshot handles the executor's snapshot, which arrives whenever the controller subscribes to the executor's
+// results.
 func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 	l.withdrawUnsent(snap)
 	switch {
@@ -101,8 +101,8 @@ func (l *machine) dropVanished(op lrmd.Op) {
 // onExecutorRestart replaces the history with the snapshot of the new executor. An unfinished
 // operation counts as lost if the new executor does not know it.
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
-	// An executor that has lost its journal counts its calls from 1 again. The results that this controller makes up
-	// must follow the new count, or they would look newer than all later operations.
+	// An executor that has lost its journal starts its call IDs at 1 again. The results that this controller
+	// synthesizes must use the new numbering, or they would look newer than all later operations.
 	l.calls = 0
 	for _, r := range snap.Results {
 		l.calls = max(l.calls, r.CallID)

@@ -27,17 +27,17 @@ type machine struct {
 	ready   bool   // the executor has sent its first snapshot
 	boot    string // identifies the executor's current run
 	calls   int    // the highest call ID seen
-	// The accepted map holds the operations that the executor has acknowledged and that have no
-	// result yet. The unacknowledged map holds the operations that were sent but not
-	// acknowledged. Its values say whether the result has arrived.
+	// The accepted map holds the operations that the executor has acknowledged and that have no result yet. The
+	// unacknowledged map holds the operations that were sent but not acknowledged. A value in that map is true if the
+	// operation's result has already arrived.
 	accepted       map[string]lrmd.Op // by transition key
 	unacknowledged map[string]bool
 	lastRequested  map[string]string                   // the transition key of the last one-shot operation, by resource
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
-	// The unanswered map has the keys of the operations that count as accepted although the executor never answered. It
-	// may never have received them.
+	// The unanswered map has the keys of the operations that count as accepted although the executor never answered.
+	// The executor may never have received those operations.
 	unanswered map[string]bool
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.

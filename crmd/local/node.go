@@ -26,7 +26,7 @@ type Node struct {
 
 	early         []deferredRun
 	delayed       []delayedRun
-	cutOffTargets map[string]string // the targets that devices are cutting off, by device run
+	cutOffTargets map[string]string // the nodes being fenced from storage or the network, by run ID
 	prover        deviceChecker
 	watchdog      watchdog
 	lease         lease
@@ -69,7 +69,8 @@ func New(c *view.Cluster) *Node {
 	return l
 }
 
-// LRMSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor begins.
+// LRMSnapshot handles the executor's snapshot, which arrives whenever the controller subscribes to the executor's
+// results.
 func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
 	l.strays = snap.Strays
@@ -128,9 +129,10 @@ func (l *Node) Configured() {
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// The previous controller may have been killed with the watchdog armed. Its lease says so, unless it ran an
-		// older release or could not store the lease. The CIB is the fallback. The state there could date from before
-		// a reboot, so it is discarded if the first attempt to feed the watchdog fails.
+		// The previous controller may have been killed with the watchdog armed. Its stored lease then has the
+		// watchdog's timeout. If that controller ran an older release or could not store its lease, take the timeout
+		// from the CIB. The CIB's value could date from before a reboot, so it is discarded if the first attempt to
+		// feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// OnInvoke executes an action that the DC has ordered for this node, or for a remote node that it holds.
+// OnInvoke executes an action that the DC has ordered for this node, or for a remote node whose connection runs here.
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	l.noteMigrationOrder(m)
 	if m.To != l.Cfg.Self {
@@ -32,7 +32,7 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 	a := &m.Action
 	if l.conflictsWithSelfStop(a) {
-		l.ack(m.Key, "refused: this node stops the resource on its own", cib.Version{})
+		l.ack(m.Key, "refused: this node is stopping resources without waiting for the DC", cib.Version{})
 		return
 	}
 	if a.RouterNode == "" || a.RouterNode == a.OnNode {

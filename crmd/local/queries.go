@@ -48,8 +48,8 @@ func (l *Node) isDetaching() bool {
 	return leaves && l.leavesResources()
 }
 
-// isColdStart reports whether this node has joined a cluster in which the scheduler has not run
-// yet. The DC cannot drain the node until all nodes have joined or dc-deadtime has passed.
+// isColdStart reports whether this node has joined a cluster in which the scheduler has not run yet. The DC cannot stop
+// the node's resources until all nodes have joined or dc-deadtime has passed.
 func (l *Node) isColdStart() bool {
 	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
 }
@@ -66,10 +66,10 @@ func (l *Node) stopsWithoutQuorum() bool {
 		l.Options.Text("no-quorum-policy") == "stop"
 }
 
-// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. A
-// start is then unsafe. The other partition fences only the node where it last saw a resource, and
-// then recovers the resource. That partition may consider this node down or fenced already, so it
-// would not learn of a start here.
+// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. Starting a resource
+// here could then make it run twice. Before the partition with quorum recovers a resource, it fences only the node on
+// which it last saw that resource. It would not learn of a start here, and may consider this node down or fenced
+// already.
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
@@ -107,9 +107,9 @@ func (l *machine) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobedResources lists the configured resources that may be active although the history does not show it, because it
-// was lost or because they have just migrated here. It omits resources about which this controller has newer
-// information.
+// unprobedResources lists the configured resources that may be active here although the history does not show them as
+// active. Either their history was lost, or they have just migrated here. The list omits the resources that
+// [machine.possiblyActive] returns.
 func (l *Node) unprobedResources() []string {
 	known := l.possiblyActive()
 	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool { return !l.isStray(id) })

@@ -39,8 +39,8 @@ func (l *machine) cancelQueuedActivations() {
 }
 
 // isOrderedByDC reports whether a transition key was assigned by a DC. When a node repeats an operation whose result
-// was lost, it makes up a key itself. Such a repetition must not be canceled, because that would hide that the first
-// attempt may have run.
+// was lost, it generates a key itself. Such a repetition must not be canceled. A canceled operation counts as never
+// run, but the first attempt may have run.
 func isOrderedByDC(key string) bool {
 	k, err := graph.ParseKey(key)
 	return err == nil && k.TransitionID >= 0

@@ -31,8 +31,9 @@ func (l *machine) requestMetadata(op lrmd.Op) {
 	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
 }
 
-// requestMetadataOfRestored requests the metadata of the agents whose resources were started before this controller. No
-// result waits for the answer, because [machine.completeDigests] can add the digests later.
+// requestMetadataOfRestored requests the metadata of the agents whose resources were started before this controller
+// started. Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests
+// later.
 func (l *machine) requestMetadataOfRestored() {
 	requested := map[lrmd.Agent]bool{}
 	for _, r := range l.history.Resources() {
@@ -43,7 +44,8 @@ func (l *machine) requestMetadataOfRestored() {
 	}
 }
 
-// completeDigests updates the records of an agent's active resources that were built without its metadata.
+// completeDigests adds the missing digests to operation records that were built without an agent's metadata. It covers
+// the active resources of that agent.
 func (l *machine) completeDigests(name lrmd.Agent, meta *history.Metadata) {
 	for _, r := range l.history.Resources() {
 		if r.StartedBy != name {
@@ -126,9 +128,8 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropCanceled removes a canceled operation's pending record. It also drops the operation's
-// successful results that are waiting for the agent's metadata. Either would make the operation
-// appear to be running.
+// dropCanceled removes a canceled operation's pending record. It also drops the operation's successful results that are
+// waiting for the agent's metadata. Both the record and those results would make the operation appear to be running.
 func (l *machine) dropCanceled(op lrmd.Op) {
 	a := l.agent(op.Agent)
 	a.held = slices.DeleteFunc(a.held, func(res lrmd.Result) bool {
@@ -158,9 +159,9 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes the records of a resource's monitors that hold a failure. A failure moves to such a
-// record when a later failure takes its place in the last_failure record. The scheduler starts those monitors again if
-// they are still needed.
+// forgetDisplacedFailures deletes the records of a resource's monitors that hold a failure. A failure moves to its
+// monitor's own record when a later failure takes its place in the last_failure record. The scheduler starts those
+// monitors again if they are still needed.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -168,7 +169,7 @@ func (l *machine) forgetDisplacedFailures(rsc string) {
 	}
 }
 
-// endMonitor notes in the record of a monitor's failure, if there is one, that the monitor was canceled or replaced.
+// endMonitor marks a monitor's failure record, if there is one, to show that the monitor was canceled or replaced.
 func (l *machine) endMonitor(rsc, key string) {
 	if failure := l.history.Resource(rsc).EndMonitor(key); failure != nil {
 		l.amendRecord(rsc, failure)

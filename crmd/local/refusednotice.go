@@ -22,8 +22,9 @@ type refusalNotice struct {
 }
 
 // ShowRefusal sets or deletes the node attribute [crmd.AttrStartsRefused]. The scheduler does not know that a node
-// refuses starts, and keeps assigning resources to it, so the status has to say why they stay stopped. Call it after
-// each event. It needs no timer, because the self-fencing records have one for as long as starts can be refused.
+// refuses starts, and keeps assigning resources to it, so the cluster status has to say why those resources stay
+// stopped. Call it after each event. It needs no timer of its own, because timerRecords fires regularly for as long as
+// starts can be refused.
 func (l *Node) ShowRefusal() {
 	r, why := &l.watchdog.notice, ""
 	if l.Root == nil || l.joined == 0 {
@@ -42,7 +43,7 @@ func (l *Node) ShowRefusal() {
 		return
 	}
 	if why != "" {
-		l.Log(step.Error, "this node starts and promotes nothing", "why", why)
+		l.Log(step.Error, "this node refuses to start or promote resources", "why", why)
 	}
 	r.writeAt = l.Now.Mono + rewriteDelay
 	up := cib.AttrUpdate{Node: l.name, Name: crmd.AttrStartsRefused, Value: why, Delete: why == ""}

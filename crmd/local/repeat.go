@@ -81,9 +81,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults separates an executor's snapshot into two parts. The first is the snapshot without the results that
-// the controller still has to handle, and the second lists those results. They include the results that the controller
-// is waiting for, and those of operations that were interrupted when the executor died.
+// splitLostResults takes the results that the controller still has to handle out of an executor's snapshot. It returns
+// the rest of the snapshot as kept, and those results as lost. They include the results that the controller is waiting
+// for, and the results of operations that were interrupted when the executor died.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

@@ -52,8 +52,8 @@ func writeLastRecord(t *testing.T, l *Node, record *etree.Element, check func())
 	}
 }
 
-// The DC can plan after any write. If the history showed the resource as stopped in between, a DC that
-// only knows the start from its pending record would start the resource on another node.
+// The DC can plan after any write. No write may therefore show the resource as stopped while its start is unfinished. A
+// DC that knows of the start only from its pending record would start the resource on another node.
 func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 	probe := lrmd.Result{Op: opOfFS("monitor", 1, 7), CallID: 1, ExitCode: 7}
 	l := nodeRunning(t, orderedConfig)
@@ -129,7 +129,7 @@ func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 // The CIB merges each record into the previous one. A restart digest that a start inherits never
 // matches the new parameters, so the scheduler would restart the resource again and again. An
 // inherited known-active="false" would make a pending or failed stop look harmless.
-func TestRecordInheritsNothingFromTheRecordThatItReplaces(t *testing.T) {
+func TestNewRecordInheritsNoStaleAttributes(t *testing.T) {
 	const reloadable = `<resource-agent name="Dummy"><version>1.1</version><parameters><parameter name="device"/></parameters>
 <actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`
 	l := nodeRunning(t, orderedConfig)

@@ -22,16 +22,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that has lost its SBD disks cannot read a poison pill. The node may keep running
-// as long as the ring would still tell it about its own fencing. The controller
-// periodically tells the executor whether this condition holds.
+// A node that has lost its SBD disks cannot read a poison pill. The node may keep running as long as it is certain to
+// learn of its own fencing through the ring instead. The controller periodically tells the executor whether this
+// condition holds.
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge is how recently a quorum of nodes must have heard this node. SBD considers
-	// a poison pill delivered after its msgwait timeout, regardless of the ring's timeouts. So
-	// maxQuorumProofAge + feedDelay + the watchdog timeout must not exceed msgwait. The SBD watcher
-	// checks this condition.
+	// maxQuorumProofAge is the maximum age of the proof that a quorum of nodes has received this node's messages. SBD
+	// considers a poison pill delivered after its msgwait timeout, regardless of the ring's timeouts. So
+	// maxQuorumProofAge + feedDelay + the watchdog timeout must not exceed msgwait. The SBD watcher checks this
+	// condition.
 	maxQuorumProofAge = 3 * time.Second
 	// maxPills is the number of recently sent SBD poison pills that a node remembers.
 	maxPills = 256
@@ -158,10 +158,10 @@ func (l *Node) hasPendingFencing() bool {
 // ring with quorum to the next.
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
-// NoteReturningMembers checks whether a returning member may have started to fence this node. Call it for each change
-// of the group. A member that both leaves and joins in one change has been in another ring, which may have started a
-// fencing. That is ruled out only if fencing requires quorum, and the members that stayed have quorum even without a
-// quorum device.
+// NoteReturningMembers checks whether a returning member may have started to fence this node. Call it for each
+// membership change of the process group. A member that both leaves and joins in one change has been in another ring,
+// which may have started a fencing. That is ruled out only if fencing requires quorum, and the members that stayed have
+// quorum even without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Watchdog fencing and SBD succeed without any answer from their target, so they need evidence that
-// the target resets itself. That evidence is a self-fencing record: a permanent node attribute, one
-// for each method, which says that the node runs resources only while the method works there.
+// Watchdog fencing and SBD succeed without any answer from their target, so they need evidence that the target resets
+// itself. That evidence is a self-fencing record: a permanent node attribute, one for each method, which says that the
+// node runs resources only while that method works on the node.
 //
 // This file keeps the self-fencing records accurate. A node sets its record once the self-fencing
 // method works, and retracts the record before turning the method off. If a record is set but the
@@ -80,7 +80,8 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
 	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveDeviceRival():
-		// Keep the method working. Another partition may not have seen the retraction, and can still fence this node.
+		// Keep the watchdog armed or the SBD disks watched. Another partition may not have seen the retraction, and may
+		// still rely on this node to fence itself.
 	case l.lease.from <= last.endedAt:
 		// A successful write does not prove that the other nodes saw the retraction. The CIB also
 		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
@@ -122,12 +123,15 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	})
 }
 
-// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may. With quorum, the
-// node must wait while the others rely on a self-fencing method that does not work here. Without quorum, that check
-// is skipped, because the node could not retract its self-fencing records. The node then refuses a start only if its
-// watchdog is or will be armed; otherwise no-quorum-policy decides. However, with no-quorum-policy=ignore, the node
-// must be watching the SBD disks even without quorum. Otherwise it could start every resource, and no poison pill
-// would stop it.
+// whyNotProtected returns why this node must not start or promote resources yet, or "" if it may.
+//
+// With quorum, the node refuses starts while the other nodes rely on a self-fencing method that does not work here.
+// Without quorum, that check is skipped, because the node could not retract its self-fencing records. The node then
+// leaves the decision to no-quorum-policy, except that it refuses starts in two cases:
+//
+//   - Its watchdog is or will be armed.
+//   - The policy is "ignore", and the node does not watch the SBD disks although the other nodes rely on that. It could
+//     start every resource, and no poison pill would stop it.
 func (l *Node) whyNotProtected() string {
 	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {

@@ -19,11 +19,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A selfStop tracks the progress of a node that stops its resources without a DC. The node first
-// executes a transition graph from the scheduler. It then stops any remaining resources in reverse
-// start order. After a failed stop or demotion, the node runs the scheduler again. The new graph
-// omits or delays the stops that would violate a mandatory ordering constraint. The node also runs the
-// scheduler again whenever it has to stop or demote more than the graph was computed for.
+// A selfStop tracks the progress of a node that stops its resources without a DC. The node first executes a transition
+// graph from the scheduler. It then stops any remaining resources in reverse start order. After a failed stop or
+// demotion, the node runs the scheduler again. The new graph omits or delays the stops that would violate a mandatory
+// ordering constraint. The node also runs the scheduler again if it finds a resource to stop or demote that the current
+// graph does not cover.
 type selfStop struct {
 	waiting      []*graph.Synapse        // synapses that have not been fired
 	open         map[int]bool            // IDs of the unfinished actions and of the failed stops and demotions
@@ -90,8 +90,8 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops replaces the current graph, if there is one. The stops that were still waiting may then run only as part
-// of a graph.
+// replanStops replaces the current graph, if there is one. A stop that was still waiting in the old graph may run only
+// as part of a later graph, so stopRemaining skips it.
 func (l *Node) replanStops() {
 	s := &l.selfStop
 	for _, id := range l.waitingStops() {
@@ -123,8 +123,8 @@ func (l *Node) duties() []duty {
 	return slices.DeleteFunc(list, func(d duty) bool { return !l.mustStop(d.resource) })
 }
 
-// stopNext starts the stops that have become possible. When all are done, a node that is shutting down
-// leaves. A node that is only cut off waits to reach the other nodes again.
+// stopNext starts the stops that have become possible. When all are done, a node that is shutting down leaves. A node
+// that has only lost contact with the other nodes waits until it can reach them again.
 func (l *Node) stopNext() {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
@@ -190,8 +190,8 @@ func (l *Node) fireReady() bool {
 	return len(ready) > 0
 }
 
-// adoptStep makes a stop or demotion that is still running from an earlier graph stand for the same action of the
-// current graph. It reports whether there is such a step.
+// adoptStep reports whether an earlier graph has already started the stop or demotion a, and that operation is still
+// running. If so, the result of that operation will complete action a in the current graph.
 func (l *Node) adoptStep(m *machine, a *graph.Action) bool {
 	s := &l.selfStop
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
@@ -344,8 +344,8 @@ func (l *Node) continueSelfStop(res lrmd.Result) {
 	}
 }
 
-// conflictsWithSelfStop reports whether an action of the DC would undo or repeat this
-// node's own stops.
+// conflictsWithSelfStop reports whether an action of the DC would undo or repeat the stops that this node runs without
+// a DC.
 func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
 		if a.OfConnection() && r.machine.name == a.Primitive.ID && l.Now.Mono < r.deadline() {

@@ -53,7 +53,7 @@ func finishStep(l *Node, x step.Execute) []string {
 
 // The DC sends an action just before the ring breaks, and it is delivered in the new ring. By then, the node is stopping
 // "fs", which "app" needs.
-func TestLateActionActivatesNothingAfterQuorumLoss(t *testing.T) {
+func TestLateActivationIsRefusedAfterQuorumLoss(t *testing.T) {
 	for _, action := range []string{"start", "promote", "migrate_from", "reload-agent"} {
 		for _, stopped := range []bool{false, true} {
 			l := joinedNode(t, orderedConfig, "fs")
@@ -82,8 +82,8 @@ func TestStopsWithoutDCDoNotBlockUnrelatedActions(t *testing.T) {
 	}
 }
 
-// The stop of "slow" outlasts a period with quorum, in which the DC starts "app". The plan from the first loss of
-// quorum would stop "fs" next.
+// The node loses quorum and begins to stop "slow". During that stop, quorum returns, the DC starts "app", and quorum is
+// lost again. The plan from the first loss of quorum does not know of "app", and would stop "fs" next.
 func TestStopsWithoutDCIncludeNewlyStartedResource(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)

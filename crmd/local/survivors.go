@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// resourcesAfterCutOff returns the resources that may still run on a remote node after a fence
-// device cut off its storage access. If there are any, the cluster must not connect to the remote
-// node, because connecting would unfence it.
+// resourcesAfterCutOff returns the resources that may still run on a remote node after a fence device revoked the
+// node's storage access. If there are any, the cluster must not connect to the remote node, because connecting would
+// unfence it.
 func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	state := l.NodeState(r.name)
 	if r.guest || document.Get(state, "in_ccm") == "true" {

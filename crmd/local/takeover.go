@@ -4,7 +4,7 @@
 package local
 
 // MayMissTakeover reports whether absent nodes could now have quorum, and fence this node by waiting for its watchdog.
-// They would have to wait for this node's lease first, so a brief loss of quorum is ignored.
+// They would have to wait for this node's watchdog lease to expire first, so a brief loss of quorum is ignored.
 func (l *Node) MayMissTakeover() bool {
 	return l.HaveQuorum && !l.Quorum.Quorate && !l.hasValidLease() && l.canUseWatchdogs()
 }

@@ -45,7 +45,7 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 	case l.Fences.TakesDown(run.Target):
 		return run.Target + " is being fenced"
 	case slices.ContainsFunc(d.witnesses, func(m messaging.MemberID) bool { return l.Peers.ByMember(m) == nil }):
-		return "a node has left that may not know of the unfencing"
+		return "a node left the cluster before it acknowledged the unfencing"
 	case l.Now.Mono >= d.due+run.Timeout:
 		return "not all nodes have acknowledged the unfencing in time"
 	}

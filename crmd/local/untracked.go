@@ -11,14 +11,15 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A resource whose failed probe was cleaned up counts as possibly active until its next probe. That probe never comes if
-// the administrator has turned off the resource's probes on this node. The node must then forget the resource, as the
-// scheduler does. Otherwise it would never count as idle, and would be fenced when it shuts down.
+// After an administrator cleans up a failed probe, the resource counts as possibly active until its next probe. That
+// probe never comes if the administrator has turned off the resource's probes on this node. The node must then forget
+// the resource, as the scheduler does. Otherwise the node would never count as idle, and would be fenced when it shuts
+// down.
 
 const (
 	timerUntracked = "untracked"
-	// untrackedDelay is how long the node waits before it looks for untracked resources. The search is costly, and
-	// most erased resources have been probed again by then.
+	// untrackedDelay is how long the node waits before it looks for resources that will not be probed again. The search
+	// is costly, and most resources whose history was erased have a new probe result by then.
 	untrackedDelay = time.Second
 )
 
@@ -45,7 +46,8 @@ func (l *machine) clearedFailures(strays []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool { return !l.history.HasOnlyFailed(id) || !l.isStray(id) })
 }
 
-// dropUntracked forgets the erased failures that the scheduler will not probe again, on this node and its remote nodes.
+// dropUntracked forgets the resources from [machine.clearedFailures] that the scheduler will not probe again. It covers
+// this node and the remote nodes whose connections run here.
 func (l *Node) dropUntracked() {
 	l.strays = l.dropUntrackedOn(l.machine, l.strays)
 	for _, r := range l.remotes { // any order: the machines are independent
@@ -53,7 +55,8 @@ func (l *Node) dropUntracked() {
 	}
 }
 
-// dropUntrackedOn is like [Node.dropUntracked] for one machine. It returns the machine's remaining strays.
+// dropUntrackedOn is like [Node.dropUntracked] for one machine. It returns the given stray resources (see
+// [Node.hasStrays]) without those that it has forgotten.
 func (l *Node) dropUntrackedOn(m *machine, strays []string) []string {
 	if l.Root == nil || l.Stale {
 		return strays

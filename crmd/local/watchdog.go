@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that holds resources feeds its watchdog only while it has quorum and a valid lease (see
-// lease.go). Another node can therefore fence it simply by waiting for the lease length plus the
-// watchdog timeout. For that whole time, the waiting node must stay in one quorate ring that
-// has no controller of the target. Afterwards, nothing can still be running on the target.
+// A node that may be running resources feeds its watchdog only while it has quorum and a valid lease (see lease.go).
+// Another node can therefore fence it simply by waiting for the lease length plus the watchdog timeout. For that whole
+// time, the waiting node must stay in one quorate ring in which the target's controller is absent. Afterwards, nothing
+// can still be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
@@ -37,7 +37,7 @@ type watchdog struct {
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
-	triedFeed bool          // this controller has asked for a feed, so the watchdog may be armed whatever the answer was
+	triedFeed bool          // this controller has tried to feed the watchdog, which may have armed it even after an error
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
 	inherited bool          // an earlier controller may have armed the watchdog
 	leftArmed time.Duration // the timeout that the previous controller armed; the first tick adopts it
@@ -53,7 +53,7 @@ type watchdog struct {
 	// which its wait began. The next fencing attempt continues that wait, because a target may need longer than one
 	// attempt allows. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
-	lastView      messaging.QuorumView // the quorum view that the waits last saw
+	lastView      messaging.QuorumView // the quorum view at the last check of the waits
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
 	notice        refusalNotice
 }
@@ -126,10 +126,10 @@ func (l *Node) isArmed() bool {
 	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
 }
 
-// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog
-// should have. The record is retracted before a timeout change, because the executor disarms a
-// watchdog that rejects the new timeout. The change waits while a retraction would have no effect, so that the
-// node can still be fenced with its old timeout.
+// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have. The record
+// is retracted before a timeout change, because the executor disarms a watchdog that rejects the new timeout. The
+// timeout change is postponed while another partition could miss the retraction (see [Node.mayHaveDeviceRival]), so
+// that the node can still be fenced with its old timeout.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	changesTimeout := w.armed > 0 && w.armed != timeout && !l.mayHaveDeviceRival()
@@ -167,9 +167,9 @@ func (l *Node) watchdogTick() {
 // feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
 // other nodes may be waiting for the watchdog to reset this node.
 //
-// Disarming needs a valid lease just as feeding does. The options may have been changed without
-// quorum, and the other nodes would not see that change. An idle node that considers itself quorate
-// also needs a valid lease, because an order to start a resource may be in transit.
+// Disarming needs a valid lease just as feeding does. The options may have been changed without quorum, and the other
+// nodes would not see that change. A node that runs no resources also needs a valid lease if it considers itself
+// quorate, because an order to start a resource may be in transit.
 //
 // Arming needs a valid lease too. A node that boots without quorum may find a resource that it cannot stop, and would
 // otherwise be reset after every boot.
@@ -431,11 +431,11 @@ func (l *Node) isQuorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
 }
 
-// isUnattended reports whether a ring member has no controller, and can be treated as absent for watchdog fencing. Only
-// a controller in the group can renew the watchdog lease. When the wait for the watchdog ends, such a node has
-// therefore been reset, unless it has not armed its watchdog since booting. In that case it has started nothing.
+// isUnattended reports whether a ring member has no controller, and can be treated as absent for watchdog fencing. Such
+// a node cannot renew its watchdog lease, which needs a controller in the process group. When the wait for its watchdog
+// ends, the node has therefore either been reset, or has not armed its watchdog since booting and has started nothing.
 //
-// The result is false in three cases, so the fencing succeeds only after the node has left the ring:
+// In three cases the result is false, and the fencing succeeds only after the node has left the ring:
 //
 //   - The node has stayed in the ring with active resources. Its watchdog must be armed, so a reset is expected.
 //   - A member runs an older release, which expects every target to leave the ring.

@@ -21,10 +21,9 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // other nodes can then recover this node's resources. The canStop argument is true if the
 // executor works. Call Withdraw repeatedly for as long as the outage lasts.
 //
-// A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports
-// that the node must be fenced. If fencing is disabled, the node first stops its resources
-// if possible (ADR 27). A node whose resources are all unmanaged stays, since nobody would
-// recover them.
+// A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
+// If fencing is disabled, the node first stops its resources if possible (ADR 27). A node whose resources are all
+// unmanaged stays in the cluster, because no other node would recover them.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
@@ -106,9 +105,9 @@ func (l *Node) holdsOnlyUnmanaged() bool {
 	})
 }
 
-// DropOut ends the controller without leaving the group, so that the other nodes consider
-// the node lost. It does nothing if the watchdog is about to reset the node, because a
-// restarted controller would feed the watchdog again.
+// DropOut ends the controller without leaving the process group, so that the other nodes consider the node lost. It
+// does nothing if the watchdog is about to reset the node, because a restarted controller would feed the watchdog
+// again.
 func (l *Node) DropOut(daemons string) {
 	if l.watchdog.isBeingFenced() {
 		return
