@@ -27,7 +27,8 @@ func (s *watchedStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 	return res, err
 }
 
-// The scheduler runs after each write. Without the preference, it would stop the resource to move it elsewhere.
+// The scheduler runs after each write. If a write left the resource without a location preference,
+// the scheduler would stop the resource and move it to another node.
 func TestMoveNeverLeavesResourceWithoutPreference(t *testing.T) {
 	const config = `<configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
 		`<resources><primitive id="db" class="lsb" type="x"/></resources><constraints>` +
