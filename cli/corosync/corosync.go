@@ -79,7 +79,7 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 func Obstacle(ctx context.Context, io *cli.IO) string {
 	file := io.Paths.CorosyncConf()
 	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
-		return "there is no " + file + ": quorate init makes a cluster, crm cluster join -c NODE joins one"
+		return "there is no " + file + ": run 'quorate init' to create a cluster, or 'crm cluster join -c NODE' to join one"
 	}
 	if _, err := tryConfig(ctx, io, file); err != nil && !errors.Is(err, os.ErrPermission) {
 		return err.Error() + " (corosync -t checks the files again)"

@@ -102,7 +102,7 @@ func tokenAdvice(k cmapKeys) string {
 	_, day := k.longestDelay("stats.token_gap.")
 	p("  Longest delay in the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
 	if key, missed := k.longestDelay("stats.schedmiss."); missed > 0 {
-		p("  messagingd of this node did not run for %d ms, until %s: the machine was paused, or too busy.",
+		p("  messagingd on this node did not run for %d ms, until %s: the machine was paused or overloaded.",
 			missed.Milliseconds(), k.timeText(key+"timestamp"))
 		gap = max(gap, missed)
 	}
@@ -134,6 +134,7 @@ func multicastAdvice(k cmapKeys) string {
 		return "Multicast: reaches all connected nodes.\n"
 	}
 	return "Multicast: does not reach " + who + "\n" +
-		"  These nodes get copies by unicast, so the cluster works. Enable an IGMP querier in that network, or disable IGMP snooping;\n" +
+		"  These nodes receive the messages by unicast instead, so the cluster still works.\n" +
+		"  Enable an IGMP querier in that network, or disable IGMP snooping;\n" +
 		"  or set totem.transport to knet, which needs no multicast, and restart all nodes.\n"
 }
