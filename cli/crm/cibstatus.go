@@ -40,7 +40,7 @@ func cibstatusLevel() *level {
 		{
 			name:  "load",
 			usage: "{FILE|shadow:SHADOW|live}",
-			short: "start over with the status of a CIB",
+			short: "discard the simulated events and load the status of a CIB",
 			run: func(ctx context.Context, sh *shell, args []string) error {
 				return sh.loadStatus(ctx, args[0])
 			},

@@ -29,12 +29,12 @@ func corosyncLevel() *level {
 			sh.io.Printf("%s", text)
 			return err
 		}},
-		{name: "get", usage: "PATH", short: "show a value from the file, such as totem.token; if it is not set, " +
+		{name: "get", usage: "PATH", short: "show a value from corosync.conf, such as totem.token; if it is not set, " +
 			"show the value in effect", run: ringValue},
 		{
 			name:  "set",
 			usage: "PATH VALUE",
-			short: "change a value in this node's file",
+			short: "change a value in this node's corosync.conf",
 			run: corosyncEditHandler("set PATH VALUE", 2, 2, func(f *ringconf.File, args []string) {
 				f.Set(args[0], args[1])
 			}),
@@ -42,7 +42,7 @@ func corosyncLevel() *level {
 		{
 			name:  "add-node",
 			usage: "ADDRESS[,ADDRESS…] [NAME]",
-			short: "add a node to this node's file",
+			short: "add a node to this node's corosync.conf",
 			run: corosyncEditHandler("add-node ADDRESS [NAME]", 1, 2, func(f *ringconf.File, args []string) {
 				f.AddNode(ringconf.Node{Name: strings.Join(args[1:], ""), Addrs: strings.Split(args[0], ",")})
 			}),
@@ -50,12 +50,12 @@ func corosyncLevel() *level {
 		{
 			name:  "del-node",
 			usage: "NAME|ADDRESS",
-			short: "remove a node from this node's file",
+			short: "remove a node from this node's corosync.conf",
 			run: corosyncEditHandler("del-node NAME", 1, 1, func(f *ringconf.File, args []string) {
 				f.RemoveNode(args[0])
 			}),
 		},
-		{name: "edit", short: "edit this node's file", run: hostHandler((*hostCommand).editRing)},
+		{name: "edit", short: "edit this node's corosync.conf", run: hostHandler((*hostCommand).editRing)},
 		{
 			name:  "diff",
 			usage: "[--checksum] [NODE…]",
@@ -64,11 +64,11 @@ func corosyncLevel() *level {
 				return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
 			}),
 		},
-		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: hostHandler((*hostCommand).pushRing)},
+		{name: "push", usage: "[-y] [NODE…]", short: "copy corosync.conf to the other nodes", run: hostHandler((*hostCommand).pushRing)},
 		{
 			name:  "pull",
 			usage: "NODE",
-			short: "replace this node's file with another node's",
+			short: "replace this node's corosync.conf with another node's copy",
 			run:   hostHandler((*hostCommand).pullRing),
 		},
 		{name: "reload", short: "reload corosync.conf on all nodes", run: toolHandler("corosync-cfgtool", "-R")},

@@ -142,9 +142,9 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// formatCompletions prepares tab completions for display. If there is only one and it is a complete
-// word, a space is appended to it. If there are several, each one that is listed both with and without
-// a description is shown only with it.
+// formatCompletions prepares tab completions for display. If the only completion is a complete
+// word, a space is appended. If there are several completions, a word that is listed both with and
+// without a description is shown once, with the description.
 func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}

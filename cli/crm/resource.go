@@ -143,7 +143,7 @@ func resourceDetailCommands() []command {
 		{
 			name:  "trace",
 			usage: "RESOURCE [OPERATION] [INTERVAL] [DIR]",
-			short: "make the agent log each line that it runs",
+			short: "trace a resource's agent, logging each line that it executes",
 			run:   traceResource,
 		},
 		{name: "untrace", usage: "RESOURCE [OPERATION [INTERVAL]]", short: "stop tracing an agent", run: untraceResource},
