@@ -29,9 +29,10 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints changes the constraints on any one of the listed resources so that they refer to another
-// resource. A constraint on several of them cannot be expressed in that way, and is left alone. The exception is an
-// order or colocation that names nothing else, which is deleted.
+// transferConstraints redirects each constraint that names exactly one of the listed resources to
+// another resource. A constraint that names several of the listed resources cannot be redirected,
+// and is left unchanged. However, an order or colocation constraint is deleted if it names only
+// listed resources.
 func (c *Config) transferConstraints(from []string, to string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
