@@ -89,7 +89,7 @@ func (f *Findings) addMachine(a Answer) {
 		f.fail("%s: %d link(s) are down; run 'crm corosync status' on that node", a.Node, n)
 	}
 	if used := a.number("disk"); used >= fullDisk {
-		f.fail("%s: the disk of /var/lib/pacemaker is %d%% full; make room for the CIB", a.Node, used)
+		f.fail("%s: the file system that holds /var/lib/pacemaker is %d%% full; free some space for the CIB", a.Node, used)
 	}
 	if !strings.Contains(a.fact("boot"), "enabled") {
 		f.warn("%s: the cluster does not start at boot; run 'crm cluster enable %[1]s'", a.Node)
