@@ -53,8 +53,8 @@ func All() []Option {
 			Key:     "core.check_frequency",
 			Default: "always",
 			Values:  []string{"always", "on-verify", "never"},
-			Text: "when to check parameters: as " +
-				"they are typed too, only on verify and commit, or never",
+			Text: "when to check parameters: always (including when they are entered), " +
+				"only on verify and commit, or never",
 		},
 		{
 			Name:    "check-mode",
