@@ -58,7 +58,7 @@ func TestSetChangesOnlyOneLine(t *testing.T) {
 }
 
 // The two_node option is set only in a cluster of two nodes without a quorum device.
-func TestTwoNodeOptionIsRemovedWhenThirdNodeOrArbiterIsAdded(t *testing.T) {
+func TestThirdVoteRemovesTwoNodeOption(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})
 	if got := text(t, f); strings.Contains(got, "two_node") || !slices.Equal(f.Get("nodelist.node.nodeid"), []string{"1", "5", "6"}) {
