@@ -15,7 +15,7 @@ import (
 
 // The setup restarts lrmd on all nodes at once. It must refuse if the new lrmd would leave an armed watchdog unfed,
 // because every node would then be reset.
-func TestSBDSetupIsRefusedIfItWouldStarveArmedWatchdog(t *testing.T) {
+func TestSBDSetupDoesNotRiskWatchdogReset(t *testing.T) {
 	const (
 		deadline, state, settings = "run/quorate-watchdog-deadline", "run/quorate-sbd.json", "etc/default/quorate"
 		armed                     = "00000000065000000000 00000000005000000000 00000000065000000000 00000000000000000000"
