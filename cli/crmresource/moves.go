@@ -202,8 +202,10 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 	return nil
 }
 
-// pathIfUnchanged returns an XPath expression that selects a constraint of --move or --ban as long as it has its present
-// node and end. Those are the reasons for deleting it, and another client may reuse its ID for a new move or ban.
+// pathIfUnchanged returns an XPath expression that selects a constraint created by --move or --ban.
+// The expression matches only while the constraint's node and expiry time are unchanged. The caller
+// chose to delete the constraint based on those values, and another client may since have reused
+// the ID for a new move or ban.
 func pathIfUnchanged(loc *etree.Element) string {
 	var path strings.Builder
 	path.WriteString(document.Path(loc))

@@ -79,7 +79,8 @@ func TestRestartKeepsTargetRoles(t *testing.T) {
 	}
 }
 
-// A restart writes back the target-role that it has read, so it must not read an outdated CIB.
+// A restart restores the target-role that it read earlier, so the restart must not read an outdated
+// CIB.
 func TestRestartWaitsForLatestCIB(t *testing.T) {
 	if !verbs["restart"].edits {
 		t.Error("--restart does not synchronize before it reads the CIB")
