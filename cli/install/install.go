@@ -87,7 +87,7 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 		return fmt.Errorf("the installation did not complete (%w)", err)
 	}
 	if in.mode() == "install" && in.destdir == "" {
-		io.Printf("Installed %s. quorate init makes a cluster.\n", cli.Build())
+		io.Printf("Installed %s. Run 'quorate init' to create a cluster.\n", cli.Build())
 	}
 	return nil
 }
