@@ -65,7 +65,7 @@ func makeAuthkey(io *cli.IO, path string) error {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), atomicfile.WriteFile(path, key, 0o400)); err != nil {
 		return err
 	}
-	io.Printf("Created %s: copy it to all cluster nodes and remote nodes, and run this command there\n", path)
+	io.Printf("Created %s: copy it to all cluster nodes and remote nodes, and then run this command on each of them\n", path)
 	return restrictToDaemonUser(path)
 }
 
