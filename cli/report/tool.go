@@ -80,7 +80,7 @@ func (c *call) flags(cmd *cobra.Command) {
 	fs.BoolVarP(&c.asIs, "as-directory", "d", false, "Leave a directory instead of an archive")
 	fs.StringVar(&c.dest, "dest", "", "The `name` of the archive without its extension, or of the directory")
 	fs.BoolVar(&c.single, "sos-mode", false, "Collect from this node only (used by sosreport)")
-	fs.BoolVar(&c.collect, "collect", false, "Write what this node has to standard output as a tar archive")
+	fs.BoolVar(&c.collect, "collect", false, "Write this node's data to standard output as a tar archive")
 	fs.BoolP("version", "v", false, "Display software version and exit")
 	// Other programs pass these options. They are accepted and ignored.
 	fs.StringVarP(&c.cluster, "cluster", "c", "", "")
