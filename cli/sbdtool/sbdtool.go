@@ -49,13 +49,13 @@ func Tools() []cli.Tool {
 			},
 		}
 		fs := cmd.Flags()
-		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; up to three times")
+		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; may be given up to three times")
 		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()),
 			"create: `seconds` after which the watchdog resets a node")
 		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()),
 			"create: `seconds` to wait before a claim to a slot takes effect")
 		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: maximum `seconds` between two reads of a node's slot")
-		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default twice the watchdog's)")
+		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default: twice --watchdog)")
 		fs.BoolVar(&t.force, "force", false, "create: overwrite a disk that is not empty")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
