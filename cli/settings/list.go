@@ -30,7 +30,7 @@ var (
 	}
 	Fencing = List{
 		"fencing", options.OfDevice, "fence-attributes", "Common parameters of fence devices",
-		"Parameters that every fence device has, whatever its agent. The cluster reads them itself.",
+		"Parameters common to all fence devices. They are interpreted by the cluster, not by the fence agent.",
 	}
 	Primitive = List{
 		"primitive", options.OfPrimitive, "primitive-meta", "Meta-attributes of primitives",
