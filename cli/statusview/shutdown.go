@@ -51,7 +51,7 @@ func (v *View) shutdownBlockersText(n *status.Node) string {
 		}
 	}
 	if len(list) == 0 {
-		return "waiting for the DC to release it"
+		return "waiting for the DC to approve the shutdown"
 	}
 	return "waiting for " + strings.Join(list, "; ")
 }
