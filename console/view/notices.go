@@ -31,7 +31,7 @@ func (s *Scene) Notices() []Notice {
 	for _, d := range s.Silent {
 		list = append(list, Notice{
 			Mark:   Mark{Bad, daemonWords[d] + " on " + s.Self + " is not running.", s.Seen[d]},
-			Detail: "The page shows the last state that this node knows.", Command: "systemctl status quorate-" + d, Elsewhere: true,
+			Detail: "The page shows the last cluster state known to this node.", Command: "systemctl status quorate-" + d, Elsewhere: true,
 		})
 	}
 	if s.Denied || len(list) > 0 {
