@@ -44,3 +44,23 @@ ran n2 w start
 		})
 	}
 }
+
+// The remote node "far" was emptied except for an unmanaged resource, and is about to be connected again.
+func TestNothingMovesToDisconnectedNodeWithUnmanagedResource(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+primitive p meta.is-managed=false
+primitive q
+primitive w
+xml constraints <rsc_order id="needs" first="q" then="w"/>
+location prefers q far 100
+location second q n2 50
+location home w n2 INFINITY
+ran n1 far stop
+ran n2 q start
+ran n2 w start
+xml status <node_state id="far" uname="far" remote_node="true" absent="false" in_ccm="false"><lrm id="far"><lrm_resources/></lrm></node_state>
+ran far p start
+ran far q stop
+`
+	scheduleOnTwoNodes(t, "", config).checkAbsent(t, "w_stop_0")
+}

@@ -52,9 +52,11 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 //
 // Assigning resources before the node is connected is safe only on the first attempt to reach a new
 // node. If the node is powered off, the resources that prefer it stay stopped for as long as any
-// cluster node keeps trying to connect.
+// cluster node keeps trying to connect. A node with active resources counts as online nevertheless, because
+// they would otherwise be moved away. Healthy unmanaged resources stay where they are in any case.
 func (n *Node) AwaitsConnection() bool {
-	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
+	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
+	return n.Connection != nil && n.awaitsConnection(n.Connection) && !slices.ContainsFunc(n.Running, needsNode)
 }
 
 func (n *Node) awaitsConnection(connection *Resource) bool {
