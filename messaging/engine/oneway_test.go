@@ -15,8 +15,8 @@ import (
 )
 
 // In a three-node cluster, the path between nodes 1 and 3 fails in one direction. Both can
-// still reach node 2. Nodes 1 and 2 must keep quorum in a stable ring. When the path works
-// again, all three nodes must form one ring.
+// still reach node 2. Node 2 and the node that notices the fault must keep quorum in a
+// stable ring. When the path works again, all three nodes must form one ring.
 func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	for _, cut := range [][2]messaging.NodeID{{1, 3}, {3, 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -27,16 +27,18 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 			from, to := conformance.AddrOf(cut[0]), conformance.AddrOf(cut[1])
 			l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src == from && dst == to })
 			<-time.After(10 * time.Second)
-			l.Await(1, true, 1, 2)
-			l.Await(2, true, 1, 2)
-			l.Await(3, false, 3)
-			before, err := l.Nodes[1].Bus.Status(t.Context())
+			excluded, stays := cut[0], cut[1]
+			pair := []messaging.NodeID{min(stays, 2), max(stays, 2)}
+			l.Await(stays, true, pair...)
+			l.Await(2, true, pair...)
+			l.Await(excluded, false, excluded)
+			before, err := l.Nodes[2].Bus.Status(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			<-time.After(2 * time.Minute)
-			l.Await(1, true, 1, 2)
-			after, err := l.Nodes[1].Bus.Status(t.Context())
+			l.Await(2, true, pair...)
+			after, err := l.Nodes[2].Bus.Status(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,7 +46,7 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 				t.Errorf("cut %v: the ring went from %v to %v meanwhile", cut, before.View.Ring, after.View.Ring)
 			}
 			l.Hub.SetDrop(nil)
-			if took := l.Await(3, true, 1, 2, 3); took > 2*time.Second {
+			if took := l.Await(excluded, true, 1, 2, 3); took > 2*time.Second {
 				t.Errorf("cut %v: healed after %v", cut, took)
 			}
 		})

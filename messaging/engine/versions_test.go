@@ -130,9 +130,15 @@ func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
 			l.StartAll()
 			defer l.StopAll()
 			time.Sleep(20 * time.Second) // simulated time
-			with := messaging.NodeID(1)
-			if middle == 1 {
-				with = 2
+			status, err := l.Nodes[middle].Bus.Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			var with messaging.NodeID
+			for _, n := range status.View.Nodes {
+				if n.Member && n.ID != middle {
+					with = n.ID
+				}
 			}
 			l.Await(middle, true, min(middle, with), max(middle, with))
 			l.Await(6-middle-with, false, 6-middle-with)

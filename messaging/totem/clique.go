@@ -18,9 +18,9 @@ import (
 //
 // To decide, nodes list the peers that they cannot hear in their JOIN and merge detect packets. A
 // newcomer may lack two-way connectivity with some member. The ring then admits the newcomer only
-// if the result is a better ring. A ring is better if it is larger, or if it has the same size and
-// lower node IDs. Each change improves the ring, so the changes eventually stop, and the same
-// connectivity always produces the same rings.
+// if the result is a larger ring, so the changes eventually stop. A member is never exchanged for a
+// newcomer in a ring of the same size. The newcomer may be an excluded node that is being fenced,
+// and the exchange would get the member fenced too, or cost the ring its quorum.
 //
 // These connectivity reports can be slightly out of date. For example, node 2 reports that node 1
 // is dead. Node 1 then restarts, and node 3 hears node 1 before node 2 does. The ring therefore
@@ -181,9 +181,8 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 }
 
 // tryAdmit decides whether to admit a joining node together with the other members of that node's
-// ring. It returns true if admitting them gives a better ring, which means a larger ring, or a ring
-// of equal size with lower node IDs. In that case, it marks the current members that do not fit
-// into the better ring as failed.
+// ring. It returns true if the result is larger than both rings. In that case, it marks the nodes
+// that do not fit into the larger ring as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -197,10 +196,12 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 		return true
 	}
 	settled := c.trackUnreachable(from)
-	for _, n := range all.minus(best).minus(c.memb) {
+	// Tell every newcomer that it is refused. One that lacks some reports would otherwise keep trying.
+	for _, n := range all.minus(c.memb) {
 		c.trackUnreachable(n)
 	}
-	if !best.has(c.self) || !best.isBetterThan(c.memb) || !settled {
+	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
+	if !best.has(c.self) || !helpsBoth || !settled {
 		c.requestReports()
 		return false
 	}
@@ -212,7 +213,7 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 // shouldDropMembers handles a joining node's claim that some members of this ring have failed. It
 // reports whether to accept the claim and drop those members. To decide, it computes the best
 // possible ring from the current members and the joining nodes. It accepts the claim if that ring
-// includes the local node, omits the accused members, and is better than the current ring.
+// includes the local node, omits the accused members, and is larger than the current ring.
 func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {
@@ -224,14 +225,5 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 			return false
 		}
 	}
-	return best.has(c.self) && best.isBetterThan(c.memb)
-}
-
-// isBetterThan reports whether one set of nodes makes a better ring than another: larger, or of
-// equal size with lower node IDs.
-func (s nodeSet) isBetterThan(o nodeSet) bool {
-	if len(s) != len(o) {
-		return len(s) > len(o)
-	}
-	return slices.Compare(s, o) < 0
+	return best.has(c.self) && len(best) > len(c.memb)
 }

@@ -153,7 +153,7 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
 		// Leave the sender out of the ring for now. It is a newcomer, but claims that members of
 		// this node's last ring have failed. A misinformed newcomer must not be able to evict
-		// members, so such a claim is accepted only if dropping those members gives a better ring
+		// members, so such a claim is accepted only if dropping those members gives a larger ring
 		// (see shouldDropMembers). This claim was rejected, and the newcomer would keep repeating
 		// it.
 		failed = failed.with(from)

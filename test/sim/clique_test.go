@@ -6,6 +6,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,10 +61,10 @@ func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings 
 	return fmt.Sprint(all), len(c.check.rings) - before
 }
 
-// The test blocks every combination of one-way paths between three nodes. The resulting
-// rings must not depend on which node notices the fault first. All members of a ring must
+// The test blocks every combination of one-way paths between three nodes. The sizes of the
+// resulting rings must not depend on which node notices the fault first. All members of a ring must
 // be able to receive from each other, and the rings must be stable after a minute.
-func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
+func TestOneWayLinksProduceStableRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
 	if testing.Short() {
@@ -84,10 +85,39 @@ func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
 			}
 			if seed == 0 {
 				first = rings
-			} else if rings != first {
+			} else if !slices.Equal(ringSizes(rings), ringSizes(first)) {
 				t.Errorf("cut %v: the rings are %s, but with another seed they are %s", o, first, rings)
 			}
 		}
+	}
+}
+
+// ringSizes returns the sorted sizes of the rings in a result of runUntilStable.
+func ringSizes(rings string) []int {
+	var sizes []int
+	for ring := range strings.SplitSeq(rings, "] [") {
+		sizes = append(sizes, len(strings.Fields(ring)))
+	}
+	slices.Sort(sizes)
+	return sizes
+}
+
+// Only one of two nodes can stay in the ring if the link between them fails. The other one is being
+// fenced from then on, so it must not take the place of the node that stayed.
+func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
+	for seed := range uint64(40) {
+		c, _ := formEncryptedRing(t, seed, 3)
+		c.net.Cut(1, 0, true)
+		c.net.Cut(0, 1, seed%2 == 0)
+		bystander := c.nodes[2]
+		if !c.w.Run(c.w.Now()+20*time.Second, func() bool { return len(bystander.membs) == 2 }) {
+			t.Fatalf("seed %d: no node was excluded: %s", seed, c.describe())
+		}
+		first := slices.Clone(bystander.membs)
+		if c.w.Run(c.w.Now()+time.Minute, func() bool { return !slices.Equal(bystander.membs, first) }) {
+			t.Errorf("seed %d: the ring changed from %v to %v", seed, first, bystander.membs)
+		}
+		finishChecks(t, c)
 	}
 }
 
