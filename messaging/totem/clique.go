@@ -196,11 +196,16 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 		return true
 	}
 	settled := c.trackUnreachable(from)
-	// Tell every newcomer that it is refused. One that lacks some reports would otherwise keep trying.
-	for _, n := range all.minus(c.memb) {
+	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
+	// If no merge is worthwhile, tell every newcomer that it is refused. One that lacks some reports
+	// would otherwise keep trying.
+	refused := all.minus(c.memb)
+	if helpsBoth {
+		refused = refused.minus(best)
+	}
+	for _, n := range refused {
 		c.trackUnreachable(n)
 	}
-	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
 	if !best.has(c.self) || !helpsBoth || !settled {
 		c.requestReports()
 		return false

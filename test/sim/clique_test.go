@@ -121,6 +121,27 @@ func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 	}
 }
 
+// A split into two pairs heals except for one link. The two rings must not keep refusing each other.
+func TestTwoPairsFormAMajorityDespiteABrokenLink(t *testing.T) {
+	for seed := range uint64(20) {
+		c, _ := formEncryptedRing(t, seed, 4)
+		cut := func(pairs ...[2]int) {
+			for _, p := range pairs {
+				c.net.Cut(p[0], p[1], true)
+				c.net.Cut(p[1], p[0], true)
+			}
+		}
+		cut([2]int{0, 2}, [2]int{0, 3}, [2]int{1, 2}, [2]int{1, 3})
+		c.w.Run(c.w.Now()+6*time.Second, nil)
+		c.net.Heal()
+		cut([2]int{1, 2})
+		if !c.w.Run(c.w.Now()+15*time.Second, func() bool { return len(c.nodes[0].membs) == 3 }) {
+			t.Errorf("seed %d: no majority was formed: %s", seed, c.describe())
+		}
+		finishChecks(t, c)
+	}
+}
+
 // maxRingChanges limits the number of new rings per minute when several links work in only one
 // direction. The rings do not always become stable in that situation, but backoff limits
 // how often they change.
