@@ -108,7 +108,7 @@ check: tools
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
 	$(TOOLS)/golangci-lint run ./...
 	$(GO) test -vet=off ./internal/arch
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short $(CONCURRENT)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short -timeout $(TEST_TIMEOUT) $(CONCURRENT)
 	$(MAKE) --no-print-directory verify
 
 # bench measures; QUORATE_REAL_SIMULATE names a crm_simulate to compare with, which
