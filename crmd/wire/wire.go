@@ -209,7 +209,7 @@ type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
 	// CutOff lists the nodes that were fenced from their storage or network, and have not been unfenced since. Users
-	// can clear the history, but not this list. Earlier releases do not send the list, so ListsCutOff says whether it
+	// can clear the history, but not this list. Earlier releases do not send the list, so ListsCutOff reports whether it
 	// was sent.
 	CutOff      []string `codec:",omitempty"`
 	ListsCutOff bool     `codec:",omitempty"`

@@ -17,7 +17,7 @@ type Verb string
 // The request types. Any cluster node may send Claim. The other requests are accepted only from the cluster node
 // that sent the latest Claim.
 const (
-	// Claim gives the sender control of the remote node.
+	// Claim asks for control of the remote node.
 	Claim Verb = "claim"
 	// Check asks whether the sender still controls the remote node.
 	Check Verb = "check"
