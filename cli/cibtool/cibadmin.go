@@ -163,6 +163,9 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	if err != nil {
 		return err
 	}
+	if (op == cib.OpModify || op == cib.OpCreate) && cibsource.File(io) == "" {
+		data = withoutClusterState(io, data, f.scope)
+	}
 	req := cib.Request{
 		Op: op, Section: f.scope, XPath: f.xpath, Data: data, CanCreate: f.allowCreate, NoChildren: f.noChildren,
 		NodePath: f.nodePath, Score: f.score, Force: f.force, User: f.user, Client: "cibadmin",

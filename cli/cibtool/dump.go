@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package cibtool
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli"
+)
+
+// withoutClusterState removes the state of the running cluster from a whole CIB that is about to be merged into the live
+// one. Such a document is normally an edited dump, whose status is outdated. Merging that status could hide a running
+// resource or grant a revoked ticket again. Other data is returned unchanged, and so is data for the status section.
+func withoutClusterState(io *cli.IO, data []byte, scope string) []byte {
+	root, err := document.Parse(data)
+	path, _ := document.SectionPath(scope)
+	if err != nil || root.Tag != "cib" || document.Child(root, "configuration") == nil || slices.Contains(path, "status") {
+		return data
+	}
+	for _, name := range []string{"have-quorum", "dc-uuid", "no-quorum-panic", "num_updates"} {
+		document.Unset(root, name)
+	}
+	if status := document.Child(root, "status"); status != nil {
+		root.RemoveChild(status)
+		if len(path) == 0 && document.Child(status, "") != nil {
+			io.Errorf("cibadmin: warning: the status section of the input is ignored; use --scope status to write it\n")
+		}
+	}
+	return document.Compact(root)
+}
