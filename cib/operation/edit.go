@@ -294,13 +294,7 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	if w.meta.KeepStatus {
 		w.keepStatus(next)
-		for _, name := range []string{"have-quorum", "dc-uuid", "no-quorum-panic"} {
-			if v, ok := document.Lookup(w.old, name); ok {
-				document.Set(next, name, v)
-			} else {
-				document.Unset(next, name)
-			}
-		}
+		w.keepAttrs(next, clusterAttrs...)
 	}
 	w.startDraft(next)
 	if w.req.Force && isOlder(in, w.old) {
@@ -335,6 +329,20 @@ func (w *writer) keepStatus(next *etree.Element) {
 		return
 	}
 	document.Append(next, old)
+}
+
+// clusterAttrs are the attributes of the root element that describe the running cluster.
+var clusterAttrs = []string{"have-quorum", "dc-uuid", "no-quorum-panic"}
+
+// keepAttrs sets the named attributes of the new root element to the values that they had before the write.
+func (w *writer) keepAttrs(next *etree.Element, names ...string) {
+	for _, name := range names {
+		if v, ok := document.Lookup(w.old, name); ok {
+			document.Set(next, name, v)
+		} else {
+			document.Unset(next, name)
+		}
+	}
 }
 
 func (w *writer) delete() error {
@@ -431,7 +439,13 @@ func (w *writer) patch() error {
 	default:
 		return w.refuse(cib.CodeError, msgDiff+": "+err.Error())
 	}
-	if _, _, _, ok := patch.Target(w.data); ok {
+	_, _, _, hasTarget := patch.Target(w.data)
+	if !hasTarget && w.meta.KeepStatus && !w.meta.OlderRelease {
+		// A change to one attribute of the root replaces all the others too, with values that may be outdated.
+		w.keepAttrs(next, clusterAttrs...)
+		w.keepAttrs(next, "num_updates")
+	}
+	if hasTarget {
 		w.versioned = document.Get(next, "epoch") != document.Get(w.old, "epoch") ||
 			document.Get(next, "admin_epoch") != document.Get(w.old, "admin_epoch") ||
 			document.Get(next, "num_updates") != document.Get(w.old, "num_updates")
