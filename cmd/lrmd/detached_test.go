@@ -135,6 +135,27 @@ func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
 	}
 }
 
+// The cluster stops the resource on the target as soon as a migration has failed. A process that is left on the source
+// could complete the migration after that stop.
+func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
+	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1"} {
+		t.Run(name, func(t *testing.T) {
+			n, call := detach(t, "migrate_to", then, 2*time.Second)
+			n.result(call)
+			n.expect("stop", 0, "stop gone")
+		})
+	}
+	t.Run("crash", func(t *testing.T) {
+		n, _ := detach(t, "migrate_to", "sleep 1000", time.Hour)
+		_ = n.cmd.Process.Signal(syscall.SIGKILL)
+		_ = n.cmd.Wait()
+		n.start()
+		if !died(n.detached, 20_000) {
+			t.Error("the migration continues after it was reported as lost")
+		}
+	})
+}
+
 func TestLeftoverPromoteProcessMakesDemotionFail(t *testing.T) {
 	n, call := detach(t, "promote", "exit 1", time.Minute)
 	n.result(call)

@@ -19,8 +19,8 @@ const (
 	// remnantPoll is how often an operation checks whether the leftover processes of its resource have
 	// exited.
 	remnantPoll = 20 * time.Millisecond
-	// exitGrace is how long a probe or a demotion waits for the leftover processes of a failed operation,
-	// in case they are about to exit.
+	// exitGrace is how long an operation other than a stop waits for the leftover processes of a failed
+	// operation, in case they are about to exit.
 	exitGrace = time.Second
 	// repeatTimeout is the minimum timeout for running an agent again after leftover processes have exited.
 	// It keeps a slow first run from making a stop fail. The operation's own timeout applies if it is
@@ -50,15 +50,31 @@ func (l *lingering) add(p agents.Process, resource, action string) {
 	l.remnants = append(slices.DeleteFunc(l.remnants, remnant.isGone), remnant{resource: resource, action: action, subreaper: p})
 }
 
-// The "of" method returns a resource's failed operations that still have running processes.
-func (l *lingering) of(resource string) []remnant {
+func (l *lingering) all() []remnant {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(l.remnants), func(r remnant) bool { return r.resource != resource || r.isGone() })
+	return slices.Clone(l.remnants)
+}
+
+// The "of" method returns a resource's failed operations that still have running processes.
+func (l *lingering) of(resource string) []remnant {
+	return slices.DeleteFunc(l.all(), func(r remnant) bool { return r.resource != resource || r.isGone() })
 }
 
 // adoptSubreapers finds the subreapers of earlier executors. It does not depend on the journal.
-func (e *Executor) adoptSubreapers() { exec.FindSubreapers(e.nodeMark, e.lingering.add) }
+func (e *Executor) adoptSubreapers() {
+	exec.FindSubreapers(e.nodeMark, e.lingering.add)
+	e.endFailedMigrations(e.lingering.all())
+}
+
+// endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the failure is
+// reported. Such processes cannot be left until the resource is stopped here, because they could bring the resource to
+// the migration's target after that node has stopped or probed it.
+func (e *Executor) endFailedMigrations(remnants []remnant) {
+	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return r.action != "migrate_to" })
+	e.killRemnants(remnants)
+	e.awaitRemnants(context.Background(), remnants, exitGrace)
+}
 
 // subreaperFor returns the subreaper for an operation, or nil if the operation changes nothing.
 func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
@@ -75,14 +91,15 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 // runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
 // cannot invalidate the result.
 //
-// Such processes are killed only after a successful stop, so that the agent can first shut down a
-// half-started service cleanly. A probe or a demotion does not kill them. It fails if they keep running,
-// and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
-// may have changed the resource since the first run.
+// Unless they belong to a migration, such processes are killed only after a successful stop, so that the
+// agent can first shut down a half-started service cleanly. A probe or a demotion does not kill them. It
+// fails if they keep running, and the cluster then stops the resource. Once the processes are gone, the
+// agent runs again, because they may have changed the resource since the first run.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
 	first := c.Run(ctx, req)
+	e.endFailedMigrations(e.lingering.of(req.Instance))
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })
 	if len(remnants) == 0 {
 		return first
@@ -124,7 +141,7 @@ func (r remnant) canOverturn(req agents.Request, res agents.Result) bool {
 func (e *Executor) killRemnants(remnants []remnant) {
 	for _, r := range remnants {
 		if !r.isGone() {
-			e.cfg.Log.Warn("killing leftover processes of a failed operation, because they survived the stop action",
+			e.cfg.Log.Warn("killing leftover processes of a failed operation",
 				"resource", r.resource, "action", r.action, "parent_pid", r.subreaper.PID)
 			exec.KillDescendants(r.subreaper)
 		}
