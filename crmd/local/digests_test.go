@@ -45,3 +45,41 @@ func TestRestartedControllerRestoresRestartDigest(t *testing.T) {
 		}
 	}
 }
+
+// The pending record of a promotion has replaced the record of the start, so the restart digest cannot be copied from
+// the CIB when the history is rebuilt.
+func TestRestartDigestSurvivesExecutorCrashDuringPromotion(t *testing.T) {
+	start := startOfFS
+	start.Params = map[string]string{"state": "/a", "level": "1"}
+	promote := start
+	promote.Action, promote.UserData = "promote", "7:1:0:5deba8b6-2436-43a6-9997-b1b9006f030f"
+	for _, crashes := range []bool{false, true} {
+		l := nodeRunning(t, orderedConfig)
+		var submitted lrmd.Op
+		answer := func() {
+			for _, a := range l.Take() {
+				switch a := a.(type) {
+				case step.Metadata:
+					l.GotMetadata(a.Agent, reloadingAgent, nil)
+				case step.Execute:
+					submitted = a.Op
+					l.onAnswer(a.Token, 2, nil)
+				}
+			}
+		}
+		started := lrmd.Result{Op: start, CallID: 1}
+		l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{started}})
+		answer()
+		l.invokeOp(promote)
+		answer()
+		if crashes {
+			lost := lrmd.Result{Op: promote, CallID: 2, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
+			l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{started, lost}})
+			answer()
+		}
+		l.LRMResult(lrmd.Result{Op: submitted, CallID: 3})
+		if document.Get(l.history.Resource("fs").Last(), "started-op-restart-digest") != opdigest.Only(start.Params, []string{"state"}) {
+			t.Errorf("crashes = %t: the digest is missing or wrong: %s", crashes, document.Compact(l.history.LRM()))
+		}
+	}
+}

@@ -31,9 +31,8 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 	switch {
 	case !l.ready && l.boot == "":
 		kept, lost := l.splitLostResults(snap)
-		l.history.Restore(kept, l.NodeState(l.uuid))
+		l.restoreHistory(kept)
 		l.adoptRunning(snap)
-		l.requestMetadataOfRestored()
 		for _, r := range lost {
 			l.LRMResult(r)
 		}
@@ -48,6 +47,13 @@ func (l *machine) onSnapshot(snap lrmd.Snapshot) {
 		l.storeResult(r)
 	}
 	l.ready, l.boot = true, snap.Boot
+}
+
+// restoreHistory rebuilds the history from an executor's snapshot. Records that the CIB does not have are built without
+// the agents' metadata, and get their missing digests when the metadata arrives.
+func (l *machine) restoreHistory(snap lrmd.Snapshot) {
+	l.history.Restore(snap, l.NodeState(l.uuid))
+	l.requestMetadataOfRestored()
 }
 
 // adoptRunning takes over the operations that an earlier controller left running, so that they
@@ -115,7 +121,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 		}
 	}
 	monitors := l.unansweredMonitors(l.history.Resources()...)
-	l.history.Restore(kept, l.NodeState(l.uuid))
+	l.restoreHistory(kept)
 	l.trackMonitors(monitors...)
 	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.
 	restored := keysIn(kept)

@@ -31,9 +31,8 @@ func (l *machine) requestMetadata(op lrmd.Op) {
 	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
 }
 
-// requestMetadataOfRestored requests the metadata of the agents whose resources were started before this controller
-// started. Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests
-// later.
+// requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.
+// Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests later.
 func (l *machine) requestMetadataOfRestored() {
 	requested := map[lrmd.Agent]bool{}
 	for _, r := range l.history.Resources() {
