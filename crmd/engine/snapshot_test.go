@@ -53,3 +53,25 @@ func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 		}
 	})
 }
+
+func (slowSnapshotExecutor) Forget(context.Context, string) error { return nil }
+
+// The core rebuilds its history from a new executor's snapshot. If an older snapshot followed the answer to a refresh,
+// the history would show monitors that the refresh has canceled, and nothing would start them again.
+func TestRefreshIsAnsweredAfterOlderSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := slowSnapshotExecutor{arrives: make(chan struct{})}
+		e := New(Config{
+			Core: view.DefaultConfig(1, "node1", func() string { return "id" }), Exec: x,
+			Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
+		})
+		go e.watchExecutor(t.Context())
+		synctest.Wait()
+		e.executeAction(step.ForgetRsc{Token: 1, Resource: "vm"})
+		synctest.Wait()
+		close(x.arrives)
+		if _, ok := (<-e.events)().(step.LRMSnapshot); !ok {
+			t.Error("the history counts as erased before a snapshot that restores it")
+		}
+	})
+}

@@ -28,7 +28,7 @@ type executorConn struct {
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
 	// The turn channel is used as a lock. It is held while a snapshot is fetched and passed to the core. Otherwise the
-	// core could learn that an operation was accepted, and then get an older snapshot that lacks it.
+	// core could get the answer to a request, and then an older snapshot that does not show the request's effect.
 	turn chan struct{}
 }
 
@@ -65,6 +65,7 @@ func (e *Engine) cancelOp(m *executorConn, x step.CancelOp) {
 		known, err = m.Cancel(m.ctx, x.Resource, x.Action, x.Interval)
 		return err
 	})
+	defer m.takeTurn()()
 	e.post(step.Cancelled{Token: x.Token, Known: known, Err: err})
 }
 
@@ -75,6 +76,7 @@ func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 		}
 		return m.Forget(m.ctx, x.Resource)
 	})
+	defer m.takeTurn()()
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
