@@ -73,3 +73,44 @@ func TestLostRemoteNodeIsRemovedOnlyOnceItIsDown(t *testing.T) {
 		c.fatalf("far was not removed although it is down")
 	}
 }
+
+const farEntry = "/cib/configuration/nodes/node[@id='far']"
+
+// The simulation's checker fails this test if r0 starts elsewhere while it still runs on the remote node.
+func TestLostRemoteNodeIsFencedWithoutAnyConfiguration(t *testing.T) {
+	withControl(t, "its entry is deleted", func(t *testing.T, deleted bool) {
+		c := withEditedRemotes(t)
+		c.fenceOK = func(string) bool { return false }
+		c.cutRemote(c.remote("far"), time.Hour)
+		c.runFor(time.Minute)
+		c.deleteAndSettle("//primitive[@id='far']")
+		if deleted {
+			c.deleteAndSettle(farEntry)
+		}
+		c.cleanUp(crmd.CleanupRequest{})
+		c.runFor(time.Minute)
+		c.fenceOK = func(string) bool { return true }
+		c.runFor(20 * time.Minute)
+		c.wantFencings("far", 1)
+	})
+}
+
+func TestEntryOfConnectedRemoteNodeIsRestored(t *testing.T) {
+	c := withEditedRemotes(t)
+	c.deleteAndSettle(farEntry)
+	if c.dc().root.FindElement("configuration/nodes/node[@id='far'][@type='remote']") == nil {
+		c.fatalf("nothing in the configuration shows that far may run resources")
+	}
+}
+
+func TestRemoteNodeIsEmptiedWhenItsConnectionAndEntryAreDeleted(t *testing.T) {
+	c := withEditedRemotes(t)
+	c.slow["r0 stop"] = 15 * time.Second
+	c.deleteAndSettle("//primitive[@id='far']")
+	c.deleteAndSettle(farEntry)
+	c.runFor(time.Minute)
+	c.wantFencings("far", 0)
+	if !c.allRunning() || c.dc().root.FindElement("configuration/nodes/node[@id='far']") != nil {
+		c.fatalf("far was not emptied and removed; r0 runs on %q", c.runningOn("r0"))
+	}
+}

@@ -126,6 +126,7 @@ func (l *Node) Configured() {
 	l.scheduleDeviceChecks()
 	l.configureSBD()
 	l.noteMigratableResources()
+	l.restoreNodeEntries()
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {

@@ -27,16 +27,14 @@ import (
 // writeRemoteState writes the state of a remote node to the CIB. Afterwards it records the remote
 // connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
-	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
-		// The node entry survives a loss of the status section, and tells the scheduler that resources may
-		// run on the remote node.
-		nodes := document.New("nodes")
-		document.Add(nodes, "node", "id", r.name, "uname", r.name, "type", "remote")
-		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
+	kind := "container"
+	if !r.guest {
+		kind = "remote"
+		l.ensureNodeEntry(r.name)
 	}
 	whole := true
 	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
-		status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
+		status.KindAttr, kind, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
 	l.addLostAttrs(r, state)
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
@@ -57,6 +55,26 @@ func (l *Node) writeRemoteState(r *remote) {
 	})
 }
 
+// ensureNodeEntry adds a remote node to the nodes section if it is missing there. The entry survives a loss of the
+// status section, and tells the scheduler that resources may run on the remote node.
+func (l *Node) ensureNodeEntry(name string) {
+	if document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", name) == nil {
+		nodes := document.New("nodes")
+		document.Add(nodes, "node", "id", name, "uname", name, "type", "remote")
+		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
+	}
+}
+
+// restoreNodeEntries restores the entries of attached remote nodes, which are lost if an administrator replaces the
+// configuration. A node whose connection was deleted too is about to be emptied, and needs no entry.
+func (l *Node) restoreNodeEntries() {
+	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
+		if r := l.remotes[name]; r.shown && !r.guest && l.primitive(name) != nil {
+			l.ensureNodeEntry(name)
+		}
+	}
+}
+
 // isAnotherMachine reports whether a remote node's connection now seems to lead to a different machine, while the old
 // machine may still be running resources. The signs are that the address has changed, and that the new snapshot has
 // none of the resources that the history shows as active. The history must then be kept until the node has been fenced.
@@ -72,6 +90,7 @@ func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 
 // compareRemotes rewrites the state of each remote node that is out of date in the CIB.
 func (l *Node) compareRemotes() {
+	l.restoreNodeEntries()
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		r, state := l.remotes[name], l.NodeState(name)
 		switch {

@@ -50,3 +50,14 @@ ran far p start
 		scheduleOnTwoNodes(t, "lost", config).checkOrder(t, notification, "p_stop_0@n2")
 	})
 }
+
+// The connection and the entry of the remote node were deleted, and the node that held the connection is lost.
+func TestUnconfiguredRemoteNodeIsFencedOnlyOnce(t *testing.T) {
+	const config = `primitive p
+ran n1 far start type=remote
+xml status <node_state id="far" uname="far" remote_node="true" kind="remote" `
+	w := scheduleOnTwoNodes(t, "lost", config+`in_ccm="true" absent="false"><lrm id="far"><lrm_resources/></lrm></node_state>`+"\nran far p start")
+	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n2")
+	w = scheduleOnTwoNodes(t, "lost", config+`in_ccm="false" absent="true" node_fenced="1"/>`)
+	w.checkAbsent(t, "stonith-far")
+}

@@ -74,9 +74,10 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	}
 }
 
-// unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section.
+// unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section or still in use.
 // It also adds a connection resource for each guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
+	c.unpackRecordedRemotes()
 	connected := sync.OnceValue(c.connectedGuests)
 	for _, e := range childList(c.resourcesXML) {
 		switch {

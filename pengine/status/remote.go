@@ -17,6 +17,25 @@ import (
 // written when the node is connected or disconnected.
 const UnprobedAttr = "unprobed"
 
+// KindAttr is an attribute of a remote or guest node's node_state. It is "remote" for a remote node and
+// "container" for a guest node, like the node attribute #kind.
+const KindAttr = "kind"
+
+// unpackRecordedRemotes creates the remote nodes that the status section still tracks, even if the
+// configuration no longer mentions them. Deleting a node from the configuration does not stop its
+// resources, so the node has to stay known until it was emptied or fenced and its connection is forgotten.
+func (c *Cluster) unpackRecordedRemotes() {
+	for state := range document.Children(c.statusXML, "node_state") {
+		name := document.Get(state, "uname")
+		if document.Get(state, KindAttr) != "remote" || c.FindNode(name) != nil {
+			continue
+		}
+		if document.Get(state, "absent") == "false" || len(c.historiesOf(name)) > 0 {
+			c.createRemoteNode(name)
+		}
+	}
+}
+
 // unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each
 // one against the history, because the list is not updated while an older release hosts the connection.
 func (c *Cluster) unprobedOn(n *Node, state *etree.Element) []string {
