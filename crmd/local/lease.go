@@ -90,6 +90,11 @@ func (l *Node) hasLeaseYoungerThan(age time.Duration) bool {
 	return l.Now.Mono < min(l.lease.until, l.lease.from+age)
 }
 
+// isRingPaused reports whether an echo is overdue, which suggests that the ring is not delivering messages.
+func (l *Node) isRingPaused() bool {
+	return l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
+}
+
 // requestEcho sends an echo request unless an earlier request is still in transit. The request is a
 // [wire.Ask] without a recipient, so controllers of all releases ignore it.
 func (l *Node) requestEcho() {

@@ -21,14 +21,16 @@ import (
 // mode, the node first retracts its self-fencing records. Otherwise the other nodes would keep
 // relying on a watchdog that is disarmed.
 
-// retractionTimeout is how long a leaving node waits until its self-fencing records are retracted.
+// retractionTimeout is how long a leaving node waits until its self-fencing records are retracted. If the ring pauses
+// meanwhile, the node also waits for the time that a new ring may need to form.
 const retractionTimeout = 5 * time.Second
 
 // A departure is a clean exit that has begun.
 type departure struct {
 	why   string
 	err   error
-	until time.Duration
+	began time.Duration
+	until time.Duration // when the node stops waiting for the retraction
 }
 
 func (l *Node) leave(why string) {
@@ -46,7 +48,7 @@ func (l *Node) leaveWith(why string, err error) {
 	}
 	l.leaving = true
 	l.recordUnprobed()
-	l.departure = &departure{why: why, err: err, until: l.Now.Mono + retractionTimeout}
+	l.departure = &departure{why: why, err: err, began: l.Now.Mono, until: l.Now.Mono + retractionTimeout}
 	l.retractIfDetaching()
 	l.continueDeparture()
 }
@@ -91,6 +93,9 @@ func (l *Node) continueDeparture() {
 	d := l.departure
 	if d == nil {
 		return
+	}
+	if l.isRingPaused() {
+		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
 	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
 	unseen := !l.hasQuorum() && l.isArmed() && l.mayMissArrival()

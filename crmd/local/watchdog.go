@@ -215,8 +215,7 @@ func (l *Node) logWithheldFeed(why string) {
 // lease is valid.
 func (l *Node) mustAwaitOffer() bool {
 	wait := min(maxElectionWait, l.watchdog.armed*2/5) // The rest of the timeout is for the restart and the next tick.
-	ringPauses := l.lease.waiting && l.Now.Mono >= l.lease.sentAt+feedInterval
-	joinStalls := (l.DC == (messaging.MemberID{}) || ringPauses) && l.Now.Mono >= l.Started+wait
+	joinStalls := (l.DC == (messaging.MemberID{}) || l.isRingPaused()) && l.Now.Mono >= l.Started+wait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
 	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !joinStalls
 }
