@@ -104,7 +104,7 @@ func (l *Node) continueDeparture() {
 	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {
 		return
 	}
-	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedQuorum()
+	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
 	if needsWatchdog || needsSBD {
 		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
 			"a partition that could fence this node may not know that it is leaving")
@@ -129,13 +129,17 @@ func (l *Node) mayMissArrivalWithSBD() bool {
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)
 }
 
-// hasOutlastedQuorum reports whether this node lacks quorum only because other nodes left cleanly.
-// That happens to the last nodes when a cluster is stopped one node at a time. The CIB is consulted too, because a node
-// may have been lost before this controller started.
-func (l *Node) hasOutlastedQuorum() bool {
+// hasOutlastedPeers reports whether this node may be unable to retract its records only because other nodes left
+// cleanly. That happens to the last nodes when a cluster is stopped one node at a time. They lose quorum, or keep it
+// through the votes of stopped nodes, without whose replicas the CIB may refuse changes. The CIB is consulted too,
+// because a node may have been lost before this controller started.
+func (l *Node) hasOutlastedPeers() bool {
+	onlyVotes := func(n *peer.Node) bool { return n.Ring && !n.Online() }
+	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival()
+	lacksReplicas := slices.ContainsFunc(l.Peers.All(), onlyVotes) && l.hasValidLease() && !hasRival
 	isLost := func(n *peer.Node) bool {
 		r := l.Record(n)
 		return r.Is(nodes.Lost) || !n.Ring && !r.ExpectedDown() && document.Get(l.NodeState(n.UUID()), "expected") == "member"
 	}
-	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.clusterNodes(), isLost)
+	return l.isConnected() && (!l.Quorum.Quorate || lacksReplicas) && !slices.ContainsFunc(l.clusterNodes(), isLost)
 }
