@@ -154,6 +154,17 @@ func (r *rsc) createMigrationActions(current *node) {
 	}
 }
 
+// stopSourceBeforeTarget orders the two stops that follow a failed migration. The agent may have handed the migration to
+// another service, such as a hypervisor, which can still complete it until the resource has stopped on the source. A lost
+// source is not waited for, because the DC probes the target after fencing it.
+func (r *rsc) stopSourceBeforeTarget() {
+	source, target := r.FailedSource, r.FailedTarget
+	if source == nil || target == nil || source.Unclean || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {
+		return
+	}
+	order(r.latestAction("", taskStop, source), r.latestAction("", taskStop, target), relOrdered)
+}
+
 // finishConnectionMigration schedules the migrate_from for a half-migrated remote connection
 // resource that is no longer assigned to the migration's target. The source node has already
 // disconnected from the remote node, and the target has not connected yet. Without the

@@ -188,6 +188,7 @@ func (p primitive) createActions() {
 		role = next
 	}
 	r.createRecurringActions()
+	r.stopSourceBeforeTarget()
 	if migrate {
 		r.createMigrationActions(current)
 	} else if r.Is(status.IsConnection) && r.HandedTo != nil {

@@ -330,6 +330,7 @@ func (h *entry) handleMigrateToFailure() {
 		h.c.fenceAbsentTarget(r, t)
 	}
 	if known && !targetNewer {
+		r.FailedSource, r.FailedTarget = h.n, t
 		if t != nil && t.Online {
 			h.c.addRunning(r, t, false)
 			h.c.failedMigrations = append(h.c.failedMigrations, r)
@@ -352,6 +353,7 @@ func (h *entry) handleMigrateFromFailure() {
 	if !h.isUnknownOn(source) && !h.newerStateAfterMigrate(source, to, h.xml) {
 		if s := h.c.FindNode(source); s != nil && s.Online {
 			h.c.addRunning(r, s, true)
+			r.FailedSource, r.FailedTarget = s, h.n
 		}
 	}
 }

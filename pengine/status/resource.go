@@ -102,10 +102,12 @@ type Resource struct {
 	// migrate_to has succeeded, but migrate_from has not. Unlike MigrationSource,
 	// HandedFrom may be an offline node.
 	HandedFrom, HandedTo *Node
-	LockNode             *Node // node that holds the resource's shutdown lock
-	LockTime             time.Time
-	Launcher             *Resource   // the resource that this one runs inside
-	Launched             []*Resource // the resources that run inside this one
+	// FailedSource and FailedTarget are the ends of a failed migration that may still bring the resource to its target.
+	FailedSource, FailedTarget *Node
+	LockNode                   *Node // node that holds the resource's shutdown lock
+	LockTime                   time.Time
+	Launcher                   *Resource   // the resource that this one runs inside
+	Launched                   []*Resource // the resources that run inside this one
 
 	// These fields are set only for a clone. They hold its instance limits and the XML element of
 	// the cloned resource.
