@@ -16,9 +16,6 @@ import (
 	"github.com/quorate/quorate/cib/rule"
 )
 
-// maxLevels is the highest index of a fencing level that the schema allows.
-const maxLevels = 9
-
 // Levels returns the devices to try for a target, level by level. If the target has no topology, each device that
 // may be able to fence it forms its own level. Devices whose parameters list the target then come first.
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
@@ -120,7 +117,7 @@ func levelsFor(root *etree.Element, target string) map[int][]string {
 	kind := ""
 	for l := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
 		index, err := strconv.Atoi(document.Get(l, "index"))
-		if err != nil || index < 1 || index > maxLevels || !levelMatches(root, l, target) {
+		if err != nil || index < 1 || !levelMatches(root, l, target) {
 			continue
 		}
 		switch k := levelKind(l); {
