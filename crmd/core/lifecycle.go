@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
@@ -163,14 +165,27 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && c.mayRun(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
-		// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the attribute
-		// if the node has a resource history, which proves that the node has rejoined since it was fenced from its
-		// storage or network.
-		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
-			r.AwaitsUnfencing = true
+		c.reconcileAccess(r, state, e.Down, replaced)
+	}
+}
+
+// reconcileAccess compares a node's record with what the CIB says about the node's access to storage or the network.
+func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
+	v := c.view
+	unfenced := v.Seen.Attr(r.ID, "#node-unfenced")
+	// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the attribute
+	// if the node has a resource history, which shows that it has rejoined, unless its unfencing is marked as revoked.
+	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {
+		r.AwaitsUnfencing = true
+	}
+	switch {
+	case unfenced == "" || unfenced == "0":
+	case r.AwaitsUnfencing && unfenced == r.Unfencing:
+		if replaced { // The CIB comes from a partition that does not know of the fencing.
+			c.node.RestoreCutOff(r.ID, document.Get(state, "uname"))
 		}
-		if unfenced := v.Seen.Attr(id, "#node-unfenced"); r.Is(nodes.Member) && !r.Away() && unfenced != "" && unfenced != "0" {
-			r.AwaitsUnfencing = false // The node was unfenced, but this controller did not see the result.
-		}
+	case !r.AwaitsUnfencing, r.Is(nodes.Member) && !r.Away():
+		// The node was unfenced, although this controller may not have seen the result.
+		r.AwaitsUnfencing, r.Unfencing = false, unfenced
 	}
 }

@@ -34,6 +34,9 @@ type Record struct {
 	// AwaitsUnfencing is set from the time a device revokes the node's storage or network access until the node is
 	// unfenced.
 	AwaitsUnfencing bool
+	// Unfencing is the latest time of unfencing that the CIB has shown for the node. While AwaitsUnfencing is set, it
+	// identifies the unfencing that was revoked.
+	Unfencing string
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool
 
