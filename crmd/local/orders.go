@@ -96,6 +96,9 @@ func (l *Node) OnForget(f *wire.Forget) {
 	why := ""
 	disowned := m.unconfigured(list)
 	m.listActive(disowned...)
+	if !f.FailuresOnly {
+		m.probeUnmanagedContainers(list)
+	}
 	for _, rsc := range list {
 		forget := m.eraseHistory
 		if m.keepsRemoteOnline(rsc) || m.keepsGuestKnown(rsc) {
