@@ -72,6 +72,35 @@ func TestBrieflyReturnedNodeMayWinQuorumDeviceVote(t *testing.T) {
 	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
 }
 
+// Node1's controller restarts while node2 is away, so only the CIB shows whether node2 was fenced or has shut down.
+func TestNewControllerTellsAFencingFromACleanExit(t *testing.T) {
+	withControl(t, "a fencing", func(t *testing.T, fenced bool) {
+		c := newDevicePair(t, watchdogConfig())
+		first, second := c.nodes[0], c.nodes[1]
+		stored := second.storedCIB()
+		if fenced {
+			c.crash(second.i)
+		} else {
+			c.stopStack(second)
+		}
+		c.runFor(time.Minute)
+		c.killCRM(first.i, 100*time.Millisecond)
+		c.runFor(time.Minute)
+		c.stopInMaintenanceMode(first)
+		if !fenced {
+			if c.runFor(time.Minute); c.resets > 0 {
+				c.fatalf("%d resets", c.resets)
+			}
+			return
+		}
+		c.bootWithoutController(second.i)
+		second.root, c.winner = stored, second
+		second.startCRM()
+		c.membership()
+		c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
+	})
+}
+
 // Node2 is fenced, rejoins and shuts down cleanly. It no longer competes for the quorum device's vote, so node1 can
 // stop in maintenance mode without a reset.
 func TestCleanlyStoppedNodeCannotWinQuorumDeviceVote(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -45,5 +46,12 @@ func (l *Node) mayJoinDeviceRival(n messaging.Node) bool {
 	case n.Member && p.Online():
 		return l.Record(p).VitalOutage
 	}
-	return l.Record(p).WasFenced() || !l.hasDetached(p) && !l.Record(p).Is(nodes.Stopped)
+	return l.wasFenced(p) || !l.hasDetached(p) && !l.Record(p).Is(nodes.Stopped)
+}
+
+// wasFenced reports whether a node was fenced and has not joined since. It consults the CIB if the node's controller
+// left before the local controller started.
+func (l *Node) wasFenced(p *peer.Node) bool {
+	r := l.Record(p)
+	return r.WasFenced() || !l.Nodes.Get(l.uuid).SawLeave(r) && l.ShowsFenced(p)
 }
