@@ -136,6 +136,8 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		if c.node.AdmitsFenceRun(from, m.FenceRun) {
 			c.node.OnFenceRun(from, m.FenceRun)
 		}
+	case m.FenceRecall != nil:
+		c.node.OnFenceRecall(from, m.FenceRecall)
 	case m.Forget != nil:
 		c.node.OnForget(m.Forget)
 	case m.Expired != nil:

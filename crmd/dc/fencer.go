@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -77,7 +78,7 @@ func (f *fencer) mayTakeDown(target string) bool {
 	return f.coordinator.TakesDown(target)
 }
 
-// notePlan records which nodes a new plan of the scheduler fences.
+// notePlan records which nodes a new plan of the scheduler fences, and recalls the device runs against other nodes.
 func (f *fencer) notePlan(g *graph.Graph) {
 	f.planned = map[string]bool{}
 	for _, s := range g.Synapses {
@@ -85,6 +86,11 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			if a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on" {
 				f.planned[strings.ToLower(a.OnNode)] = true
 			}
+		}
+	}
+	if f.Speakers.Version() >= wire.RecallSince {
+		for _, r := range f.coordinator.RecallUnplanned() {
+			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 		}
 	}
 }

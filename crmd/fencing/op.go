@@ -41,6 +41,8 @@ type op struct {
 	runCondition condition
 	// runIfNoQuorum is set if the command for the current device run is withdrawn when quorum returns.
 	runIfNoQuorum bool
+	// runRecalled is set if the current device run has been recalled.
+	runRecalled bool
 	// The superseded flag is set if this is an unfencing operation that overlaps with a fencing of the same target. Its
 	// remaining steps must not run, because they would undo the fencing.
 	superseded bool
@@ -202,8 +204,8 @@ func (o *op) recordAnswer(a Answer) {
 	case OnTargetOnly:
 		st.onTarget = true
 	case Withdrawn:
-		if o.longestCondition() < o.runCondition || o.runIfNoQuorum && !o.endsWithQuorum() {
-			delete(l.tried, o.node) // Retry, because a request that joined later still needs the fencing.
+		if o.runRecalled || o.longestCondition() < o.runCondition || o.runIfNoQuorum && !o.endsWithQuorum() {
+			delete(l.tried, o.node) // Retry if a later request or plan still needs the fencing.
 		}
 	}
 	o.recordFailure(a)

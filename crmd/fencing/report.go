@@ -32,8 +32,9 @@ type RunReport struct {
 // A reportedRun is a [RunReport] together with its node and the time at which it expires.
 type reportedRun struct {
 	RunReport
-	node  string
-	until time.Duration
+	node     string
+	until    time.Duration
+	recalled string // why the DC has recalled this node's own run, or ""
 }
 
 // BeginOwn records that this node has accepted a command to run a fence device. See [RunReport] for the boot ID.
@@ -108,7 +109,7 @@ func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	l.dropReports(node)
 	for _, r := range runs {
 		if r.BootID != "" {
-			l.reported = append(l.reported, reportedRun{r, node, now + r.Left + answerGrace})
+			l.reported = append(l.reported, reportedRun{RunReport: r, node: node, until: now + r.Left + answerGrace})
 		}
 	}
 	for i := range l.attempts {

@@ -213,7 +213,7 @@ func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 		// and it now applies to the new boot.
 		o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
 	}
-	o.runCondition = always
+	o.runCondition, o.runRecalled = always, false
 	if first {
 		o.runCondition = o.longestCondition()
 	}

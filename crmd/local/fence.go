@@ -53,6 +53,14 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.runDelayed()
 }
 
+// OnFenceRecall handles the DC's request not to start the agent of a device run.
+func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
+	if from == l.DC {
+		l.Fences.RecallOwn(r.ID, r.Why)
+		l.runDelayed()
+	}
+}
+
 // bootToReport returns the target's boot ID for the report of a device run that begins now; see [fencing.RunReport]. It
 // returns "" unless this node has joined a partition with quorum. Only then is it certain that no other partition can
 // start resources on the target without fencing this node first.
@@ -135,7 +143,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
 	}
-	return l.whyUnneeded(run)
+	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
 // A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old

@@ -54,7 +54,11 @@ type Message struct {
 	Answer       *Answer       `codec:"answer,omitempty"`
 	Expired      *Expired      `codec:"expired,omitempty" since:"2"`
 	Outage       *Outage       `codec:"outage,omitempty" since:"3"`
+	FenceRecall  *FenceRecall  `codec:"fence_recall,omitempty" since:"3"`
 }
+
+// RecallSince is the first version that has [FenceRecall].
+const RecallSince = 3
 
 // OutageSince is the first version that has [Outage].
 const OutageSince = 3
@@ -172,6 +176,13 @@ type FenceRun struct {
 	// If IfNoQuorum is set, the order is withdrawn when the target is a member of a partition
 	// with quorum. Earlier releases ignore it.
 	IfNoQuorum bool `codec:",omitempty"`
+}
+
+// A FenceRecall asks the node that received a FenceRun not to start the fence agent. The run still ends only with a
+// FenceRan, because the agent may have started already.
+type FenceRecall struct {
+	ID  string // the ID of the run
+	Why string
 }
 
 // A FenceRan is the result of a FenceRun.

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+// The node that runs a fence device cannot tell whether the scheduler still requires the fencing. The DC therefore
+// recalls the run if a new plan no longer does. The operation goes on until that node answers, because the agent may
+// have started already.
+
+// A Recall tells a node not to start the agent of a [Run].
+type Recall struct{ ID, Why string }
+
+// RecallUnplanned returns a recall for each run that only an earlier plan has required. Call it after each new plan.
+func (c *Coordinator) RecallUnplanned() []Recall {
+	var list []Recall
+	for _, o := range c.sortedOps() {
+		if o.runID == "" || o.req.Action == "on" || o.levels[0].at > 0 || !c.target(callContext{}, o.req.Target).Unplanned {
+			continue
+		}
+		if why := c.whyObsolete(callContext{}, o); why != "" {
+			o.runRecalled = true
+			list = append(list, Recall{o.runID, why})
+		}
+	}
+	return list
+}
+
+// RecallOwn records that the DC has recalled a run. It ignores the runs of other nodes.
+func (l *Log) RecallOwn(id, why string) {
+	for i := range l.own {
+		if l.own[i].ID == id {
+			l.own[i].recalled = why
+		}
+	}
+}
+
+// WhyRecalled returns why the DC has recalled one of this node's runs, or "" if it has not.
+func (l *Log) WhyRecalled(id string) string {
+	for _, r := range l.own {
+		if r.ID == id {
+			return r.recalled
+		}
+	}
+	return ""
+}
