@@ -320,7 +320,7 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	}
 	var wrong []error
 	active := sh.currentlyActive(ctx, args)
-	for _, id := range args {
+	for _, id := range sh.session.conf.ConstraintsFirst(args) {
 		if err := sh.removeOne(ctx, id, slices.Contains(active, id), force); err != nil {
 			wrong = append(wrong, err)
 		}

@@ -207,7 +207,9 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 			keep[now.Element] = true
 		}
 	}
-	for _, o := range old {
+	// Constraints come first, so that the members of a deleted group do not inherit those that are deleted too.
+	constraints := slices.DeleteFunc(slices.Clone(old), func(o grammar.Object) bool { return o.Kind.Section != "constraints" })
+	for _, o := range slices.Concat(constraints, old) {
 		now, ok := c.findCounterpart(o) // the object may already have been deleted along with another one
 		if !ok || keep[now.Element] {
 			continue

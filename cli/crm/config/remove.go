@@ -164,8 +164,8 @@ func (c *Config) Notes() []string {
 	return notes
 }
 
-// Delete removes an object. If the object has member resources, they remain, and the first
-// member inherits the object's constraints. Deleting the last member of a group deletes
+// Delete removes an object. If the object has member resources, they remain, and each
+// of them inherits the object's constraints and tags. Deleting the last member of a group deletes
 // the group, and deleting a template deletes the primitives that use it.
 func (c *Config) Delete(id string) error {
 	o, ok := c.Find(id)
@@ -177,18 +177,17 @@ func (c *Config) Delete(id string) error {
 			c.remove(p.Element)
 		}
 	}
-	heir := ""
+	var heirs []string
 	for _, child := range o.Element.ChildElements() {
-		if !grammar.IsResource(child) {
-			continue
+		if grammar.IsResource(child) {
+			heirs = append(heirs, document.ID(child))
+			c.section("resources", true).AddChild(child)
 		}
-		if heir == "" {
-			heir = document.ID(child)
-		}
-		c.section("resources", true).AddChild(child)
 	}
-	if heir != "" {
-		c.transferConstraints([]string{o.ID, heir}, heir)
+	// A clone is deleted together with its group, so the members inherit from both.
+	for e := o.Element; len(heirs) > 0 && grammar.IsResource(e); e = e.Parent() {
+		c.inheritConstraints(document.ID(e), heirs)
+		c.inheritTags(document.ID(e), heirs)
 	}
 	c.remove(o.Element)
 	return nil

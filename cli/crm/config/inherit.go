@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/crm/grammar"
+)
+
+// inheritConstraints applies the constraints of a group or clone to each of its members. The first member takes over
+// the constraint itself, and the others get copies. A member does not inherit a constraint that already names it.
+func (c *Config) inheritConstraints(from string, members []string) {
+	for _, con := range c.section("constraints", false).ChildElements() {
+		named := grammar.Mentions(grammar.ObjectOf(con, ""))
+		heirs := slices.DeleteFunc(slices.Clone(members), func(id string) bool { return slices.Contains(named, id) })
+		if !slices.Contains(named, from) || len(heirs) == 0 {
+			continue
+		}
+		for _, heir := range heirs[1:] {
+			dup := c.copyConstraint(con, document.ID(con)+"-"+heir)
+			renameReferences(dup, from, heir)
+			c.note("%s inherits %s as %s", heir, document.ID(con), document.ID(dup))
+		}
+		renameReferences(con, from, heirs[0])
+	}
+}
+
+// copyConstraint adds a copy of a constraint with new IDs. If the given ID is taken, a number is appended to it.
+func (c *Config) copyConstraint(con *etree.Element, id string) *etree.Element {
+	dup := document.Clone(con)
+	for e := range document.All(dup, "") {
+		if e != dup && !isReference(e) {
+			document.Unset(e, "id")
+		}
+	}
+	document.Set(dup, "id", id)
+	for i := 0; c.taken(document.ID(dup)); i++ {
+		document.Set(dup, "id", id+"-"+strconv.Itoa(i))
+	}
+	c.assignIDs(dup, nil)
+	con.Parent().AddChild(dup)
+	c.invalidate()
+	return dup
+}
+
+// inheritTags adds the members of a group or clone to each tag that lists it.
+func (c *Config) inheritTags(from string, members []string) {
+	for _, tag := range c.section("tags", false).ChildElements() {
+		ref := document.ChildWith(tag, "obj_ref", "id", from)
+		for _, id := range members {
+			if ref != nil && document.ChildWith(tag, "obj_ref", "id", id) == nil {
+				tag.InsertChildAt(ref.Index(), document.New("obj_ref", "id", id))
+			}
+		}
+	}
+}
+
+// ConstraintsFirst reorders the IDs of objects that are about to be deleted together. The constraints come
+// first, so that the members of a deleted group do not inherit them.
+func (c *Config) ConstraintsFirst(ids []string) []string {
+	var first, rest []string
+	for _, id := range ids {
+		if o, ok := c.Find(id); ok && o.Kind.Section == "constraints" {
+			first = append(first, id)
+		} else {
+			rest = append(rest, id)
+		}
+	}
+	return append(first, rest...)
+}
