@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/cibtool"
 	"github.com/quorate/quorate/cli/crm"
 	"github.com/quorate/quorate/cli/crmresource"
+	"github.com/quorate/quorate/cli/crmshadow"
 	"github.com/quorate/quorate/cli/crmticket"
 	"github.com/quorate/quorate/cli/stonith"
 	"github.com/quorate/quorate/internal/clock"
@@ -87,7 +88,7 @@ func runOn(t *testing.T, d *startingDaemon, line, input string) (string, int) {
 	defer func() { cancel(); <-served }()
 
 	tools := map[string]func(context.Context, *cli.IO, []string) int{
-		"crm_ticket": crmticket.Run, "crm_resource": crmresource.Run, "stonith_admin": stonith.Run,
+		"crm_ticket": crmticket.Run, "crm_resource": crmresource.Run, "stonith_admin": stonith.Run, "crm_shadow": crmshadow.Run,
 	}
 	noTools := func(string) (cli.Tool, bool) { return cli.Tool{}, false }
 	for _, tool := range append(crm.Tools(crm.Options{Find: noTools}), cibtool.Tools(cibtool.Options{})...) {

@@ -1,31 +1,29 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-package cibsource
+package cibsource_test
 
 import (
+	"bytes"
 	"testing"
 
-	"github.com/quorate/quorate/cli"
-	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/cib"
 )
 
-func TestEnvironmentVariablesSelectTheCIBFile(t *testing.T) {
-	for _, c := range []struct {
-		env        map[string]string
-		file, real string
-	}{
-		{nil, "", ""},
-		{map[string]string{"CIB_file": "a.xml"}, "a.xml", "a.xml"},
-		{map[string]string{"CIB_shadow": "s", "CIB_shadow_dir": "/d", "CIB_file": "a.xml"}, "/d/shadow.s", "a.xml"},
-		{map[string]string{"CIB_shadow": "../s", "HOME": "/home/u"}, "/root-of-node/var/lib/pacemaker/cib/shadow.s", ""},
-	} {
-		io := &cli.IO{Env: func(name string) string { return c.env[name] }, Paths: daemon.Paths{Root: "/root-of-node"}}
-		if got := File(io); got != c.file {
-			t.Errorf("%v: %q, want %q", c.env, got, c.file)
+// A commit replaces the whole configuration. It would undo every write that the shadow copy lacks.
+func TestShadowCopyContainsAcknowledgedWrites(t *testing.T) {
+	d := &startingDaemon{
+		Store:    storeWith(t, `<configuration><resources><primitive id="db" class="lsb" type="x"/></resources></configuration>`),
+		outdated: storeWith(t, ""),
+	}
+	shadow := "CIB_shadow_dir=" + t.TempDir() + " crm_shadow --batch --force "
+	for _, line := range []string{shadow + "--create trial", shadow + "--commit trial"} {
+		if out, code := runOn(t, d, line, ""); code != 0 {
+			t.Fatalf("%s: exit code %d: %s", line, code, out)
 		}
-		if got := File(Real(io)); got != c.real {
-			t.Errorf("%v: %q without shadow copies, want %q", c.env, got, c.real)
-		}
+	}
+	res, err := d.Store.Do(t.Context(), cib.Request{Op: cib.OpQuery})
+	if err != nil || !bytes.Contains(res.Output, []byte(`"db"`)) {
+		t.Errorf("the resource was lost (error: %v):\n%s", err, res.Output)
 	}
 }

@@ -105,9 +105,24 @@ func (c *invocation) diff(ctx context.Context) error {
 	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// loadClusterCIB returns the real CIB, from which shadow copies are made.
+// loadClusterCIB returns this node's copy of the real CIB.
 func (c *invocation) loadClusterCIB(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, c.real)
+	if err != nil {
+		return nil, cibsource.Failed("Could not connect to CIB", err)
+	}
+	return root, nil
+}
+
+// loadLatestCIB returns the real CIB once it contains every acknowledged write. The commit of a shadow copy would
+// undo the writes that the copy lacks.
+func (c *invocation) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
+	store, err := cibsource.Open(c.real)
+	if err != nil {
+		return nil, cibsource.Failed("Could not connect to CIB", err)
+	}
+	defer func() { _ = store.Close() }()
+	root, err := cibsource.ReadLatest(ctx, store, "crm_shadow")
 	if err != nil {
 		return nil, cibsource.Failed("Could not connect to CIB", err)
 	}
@@ -139,7 +154,7 @@ func (c *invocation) create(ctx context.Context) error {
 		c.out.Printf("Created new %s configuration\n", document.Get(root, "validate-with"))
 	} else {
 		var err error
-		if root, err = c.loadClusterCIB(ctx); err != nil {
+		if root, err = c.loadLatestCIB(ctx); err != nil {
 			return err
 		}
 	}
