@@ -17,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/corosync"
@@ -26,6 +27,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/internal/atomicfile"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/pengine/sched"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -82,7 +84,17 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 		return nil, exit.Errorf(exit.DataErr, "%w", err)
 	}
 	v.Cluster = c
+	v.Blocks = sync.OnceValue(func() []string { return blocksIn(ctx, root) })
 	return v, nil
+}
+
+// blocksIn runs the scheduler on a CIB, and returns its warnings about blocked actions.
+func blocksIn(ctx context.Context, root *etree.Element) []string {
+	plan, err := sched.Schedule(sched.Input{CIB: schema.Current(root), Now: time.Now(), Canceled: ctx.Err})
+	if err != nil {
+		return nil
+	}
+	return plan.Blocks
 }
 
 // askController adds the controller's state and the fencing history to a status view. If the

@@ -19,7 +19,7 @@ func (v *View) writeUnusableDaemons(s sink) {
 }
 
 // writeBlockedRecovery writes the "Recovery Blocked" section. It lists a DC whose CIB may be
-// outdated, and the nodes that refuse to start resources. Both can happen even with quorum.
+// outdated, the nodes that refuse to start resources, and the actions that the scheduler cannot run.
 func (v *View) writeBlockedRecovery(s sink) {
 	var items []string
 	if dc := v.Cluster.DC; dc != nil && dc.Attrs[crmd.AttrOutdatedCIB] != "" {
@@ -30,6 +30,9 @@ func (v *View) writeBlockedRecovery(s sink) {
 		if why := n.Attrs[crmd.AttrStartsRefused]; why != "" && n.Online {
 			items = append(items, v.nodeName(n)+": no resources are started or promoted on this node, because "+why+": check the logs on that node")
 		}
+	}
+	if v.Blocks != nil && v.Cluster.DC != nil {
+		items = append(items, v.Blocks()...)
 	}
 	writeList(s, "Recovery Blocked", items)
 }

@@ -51,6 +51,8 @@ type View struct {
 	Fencing []crmd.FenceEvent
 	// FencingUnknown is set if the fencing history could not be fetched.
 	FencingUnknown bool
+	// Blocks, if set, returns the scheduler's warnings about blocked actions. It is called only if they are shown.
+	Blocks func() []string
 }
 
 // Text writes the status as plain text.

@@ -35,6 +35,7 @@ func (s *scheduler) result() *Result {
 		RecheckBy: s.c.RecheckBy,
 		Errors:    s.c.Errors,
 		Warnings:  s.c.Warnings,
+		Blocks:    s.blocks,
 		s:         s,
 	}
 	for _, a := range slices.Backward(s.actions) {

@@ -137,8 +137,8 @@ func (s *scheduler) awaitUnknownGuests() {
 		}
 		if unreachable {
 			barrier.clear(runnable)
-			s.c.Warnings = append(s.c.Warnings, "resources that may be running on guest node "+n.Name+
-				" are blocked until it is connected, or until its unmanaged container "+n.Connection.Launcher.ID+" has stopped")
+			s.warnOfBlock("resources that may be running on guest node " + n.Name +
+				" are blocked until it is connected, or until its unmanaged container " + n.Connection.Launcher.ID + " has stopped")
 		}
 	}
 }
@@ -163,8 +163,8 @@ func (s *scheduler) blockPromotionsBeside(n *node) {
 		for _, a := range r.activations() {
 			if a.task == taskPromote {
 				a.clear(runnable)
-				s.c.Warnings = appendNew(s.c.Warnings, "promotions in bundle "+container.parent.ID+
-					" are blocked until its replica "+n.Name+" is connected or known to be down")
+				s.warnOfBlock("promotions in bundle " + container.parent.ID +
+					" are blocked until its replica " + n.Name + " is connected or known to be down")
 			}
 		}
 	}

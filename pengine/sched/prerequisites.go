@@ -131,7 +131,7 @@ func (s *scheduler) connectBeforeProbing() {
 		s.skipOptionalOrders(start)
 		s.skipProbes(start, n, !n.RemoteInUse && !n.HistoryLost(s.c))
 		if s.isInCycle(start) {
-			s.c.Warnings = append(s.c.Warnings, "the connection to "+n.Name+
+			s.warnOfBlock("the connection to " + n.Name +
 				" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
 		}
 	}

@@ -267,8 +267,8 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 	}
 	if !l.Is(status.Managed) && s.routerNode(a) == nil && !a.is(optional) && s.c.IsRunByQuorate() {
 		a.clear(runnable)
-		s.c.Warnings = appendNew(s.c.Warnings, "the resources on guest node "+a.node.Name+
-			" are blocked until it is connected, or until its container "+l.ID+" is managed again")
+		s.warnOfBlock("the resources on guest node " + a.node.Name +
+			" are blocked until it is connected, or until its container " + l.ID + " is managed again")
 	}
 	switch task := migrationAsStop(a.task); task {
 	case taskStart, taskPromote:

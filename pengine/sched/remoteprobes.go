@@ -101,7 +101,7 @@ func (s *scheduler) blockHiddenResources(n *node) {
 			}
 			for _, a := range r.activations() {
 				a.clear(runnable)
-				s.c.Warnings = appendNew(s.c.Warnings, "resources that may be running on remote node "+n.Name+
+				s.warnOfBlock("resources that may be running on remote node " + n.Name +
 					" are blocked until it is connected, or until its maintenance ends")
 			}
 		}

@@ -44,7 +44,9 @@ type Result struct {
 	// It is zero if there is no such time.
 	RecheckBy        time.Time
 	Errors, Warnings []string
-	s                *scheduler
+	// Blocks repeats those of the warnings which say that actions are blocked.
+	Blocks []string
+	s      *scheduler
 }
 
 // Schedule computes the transition that brings the cluster to its configured state.

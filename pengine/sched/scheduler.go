@@ -38,6 +38,7 @@ type scheduler struct {
 	futile          futileActions
 	stranded        strandedTasks
 	withheld        withheldActions
+	blocks          []string // see Result.Blocks
 	missingPartners map[missingPartner]bool
 	scores          []Line
 	notes           []string

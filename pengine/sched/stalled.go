@@ -47,8 +47,13 @@ func (s *scheduler) warnAboutStalledActions() {
 		if more := len(list) - maxNamedActions; more > 0 {
 			list = append(list[:maxNamedActions], "and "+strconv.Itoa(more)+" more")
 		}
-		s.c.Warnings = append(s.c.Warnings, "planned actions are blocked because "+cause+": "+strings.Join(list, ", "))
+		s.warnOfBlock("planned actions are blocked because " + cause + ": " + strings.Join(list, ", "))
 	}
+}
+
+// warnOfBlock adds a warning which says that actions are blocked.
+func (s *scheduler) warnOfBlock(text string) {
+	s.c.Warnings, s.blocks = appendNew(s.c.Warnings, text), appendNew(s.blocks, text)
 }
 
 // changesService reports whether the action is a required start, stop, promotion or demotion of a

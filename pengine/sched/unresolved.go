@@ -42,7 +42,7 @@ func (s *scheduler) withholdActions() {
 		}
 		if warning, ok := s.withheld[a.placedKey()]; ok {
 			a.clear(runnable)
-			s.c.Warnings = appendNew(s.c.Warnings, warning)
+			s.warnOfBlock(warning)
 		}
 	}
 }
