@@ -30,6 +30,21 @@ var (
 // Changes iterates over configuration changes, newest first, as disk.Changes does.
 type Changes = iter.Seq2[disk.Change, error]
 
+// Edits filters out the records that changed neither the epochs nor the configuration. A replica logs such a record
+// when it stores its own metadata, as it does after each change of the membership.
+func Edits(changes Changes) Changes {
+	return func(yield func(disk.Change, error) bool) {
+		for ch, err := range changes {
+			if before, after := Versions(ch); err == nil && before == after && len(Words(ch)) == 0 {
+				continue
+			}
+			if !yield(ch, err) {
+				return
+			}
+		}
+	}
+}
+
 // ParseVersion parses a version of the form EPOCH, ADMIN_EPOCH.EPOCH or ADMIN_EPOCH.EPOCH.NUM_UPDATES. It
 // ignores num_updates, so "7", "0.7" and "0.7.0" are the same version.
 func ParseVersion(text string) (cib.Version, error) {
@@ -75,7 +90,7 @@ func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Elemen
 
 // Around returns the configurations before and after the change that produced a version.
 func Around(now *etree.Element, changes Changes, version cib.Version) (before, after *etree.Element, err error) {
-	after, before, err = revertUntil(now, changes, func(ch disk.Change) bool {
+	after, before, err = revertUntil(now, Edits(changes), func(ch disk.Change) bool {
 		_, after := Versions(ch)
 		return after == version
 	}, false)

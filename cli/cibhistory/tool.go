@@ -86,7 +86,9 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	return c.undo(ctx, store, version)
 }
 
-func (c *invocation) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
+func (c *invocation) changes() history.Changes {
+	return history.Edits(disk.Changes(c.io.Paths.CIBDir()))
+}
 
 // printLog lists the configuration changes, newest first. If a nonzero CIB version
 // is given, it lists only the change that produced that version.

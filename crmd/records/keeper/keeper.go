@@ -119,7 +119,7 @@ func (r reader) Access(ctx context.Context) (access records.Access, err error) {
 // Changes implements [records.Records].
 func (r reader) Changes(ctx context.Context) (list []records.Change, err error) {
 	err = r.withHistoryAccess(ctx, func(a records.Access) error {
-		for ch, err := range disk.Changes(r.cfg.Paths.CIBDir()) {
+		for ch, err := range history.Edits(disk.Changes(r.cfg.Paths.CIBDir())) {
 			if err != nil || len(list) == maxChanges {
 				return err
 			}
