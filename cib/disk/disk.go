@@ -250,11 +250,11 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	for _, v := range versions {
 		next := withoutStatus(v.Root)
 		n := len(records)
-		logged := v.Mark
+		logged := Marked{Root: next, Mark: v.Mark, Combined: v.Combined}
 		if base == "" { // only the first record has the whole Mark, as a backup of the one in cib.xml
-			logged = logged.diffFrom(mark)
+			logged.Mark = v.Mark.diffFrom(mark)
 		}
-		records = s.log.appendRecord(records, base, logged, last, next)
+		records = s.log.appendRecord(records, base, last, logged)
 		if !isReadable(records[n:]) {
 			s.consistent = false // the record may be unreadable, so rewrite cib.xml instead of logging it
 			return s.save(newest)

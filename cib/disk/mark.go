@@ -25,6 +25,8 @@ type Mark struct {
 type Marked struct {
 	Root *etree.Element
 	Mark Mark
+	// Combined is set if this version may differ from the previous one by more than one write.
+	Combined bool
 }
 
 // Mark returns the mark of the document that was loaded or stored last.

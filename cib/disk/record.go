@@ -23,7 +23,7 @@ import (
 // The first line holds the checksum and the length of the body. The first patchset applies the change and
 // the second reverts it. The base attribute is the digest of the cib.xml that the change applies to.
 // Without base, the change applies to the result of the previous record. The head and mark attributes hold
-// the document's [Mark] after the change.
+// the document's [Mark] after the change. The combined attribute is present if [Marked.Combined] was set.
 const recordHead = "change %08x %d\n"
 
 // maxHead is the maximum length of the first line of a record.
@@ -35,8 +35,8 @@ var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc
 
 // appendRecord appends the log record for the change between two documents, or nothing if
 // the documents are equal. Both documents must have an empty status section.
-func (c *changeLog) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
-	e := document.New("change")
+func (c *changeLog) appendRecord(b []byte, base string, old *etree.Element, v Marked) []byte {
+	e, next, mark := document.New("change"), v.Root, v.Mark
 	if base != "" {
 		document.Set(e, "base", base)
 	}
@@ -45,6 +45,9 @@ func (c *changeLog) appendRecord(b []byte, base string, mark Mark, old, next *et
 	}
 	if mark.Head != "" {
 		document.Set(e, "head", mark.Head)
+	}
+	if v.Combined {
+		document.Set(e, "combined", "true")
 	}
 	begin := len(b)
 	b = document.AppendStartTag(b, e, false)
@@ -78,8 +81,10 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 type Change struct {
 	// Forward is the patchset that applies the change, and Back the one that reverts it. Both include versions.
 	Forward, Back *etree.Element
-	base          string
-	mark          Mark // mark.Base is empty if the change did not alter it
+	// Combined is set if the change may be the result of several writes. Its author is that of the last one.
+	Combined bool
+	base     string
+	mark     Mark // mark.Base is empty if the change did not alter it
 }
 
 // recordLimits returns the parser limits for a log record. The limits are large enough for
@@ -122,5 +127,6 @@ func decodeRecord(body []byte) (Change, error) {
 		return Change{}, fmt.Errorf("%w: a record in the change log has %d patchsets instead of 2", ErrDamaged, len(diffs))
 	}
 	mark := Mark{Base: document.Get(e, "mark"), Head: document.Get(e, "head")}
-	return Change{Forward: diffs[0], Back: diffs[1], base: document.Get(e, "base"), mark: mark}, nil
+	_, combined := document.Lookup(e, "combined")
+	return Change{Forward: diffs[0], Back: diffs[1], Combined: combined, base: document.Get(e, "base"), mark: mark}, nil
 }

@@ -4,6 +4,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -88,5 +89,21 @@ func TestLatestChangeCanBeUndoneAfterMembershipChange(t *testing.T) {
 		for i := range c.engines {
 			c.wantLastCreated(i, "b")
 		}
+	})
+}
+
+func TestMissedChangesAreNotUndoneAsOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLoggingCluster(t)
+		c.create("a")
+		_ = c.engines[2].Close()
+		c.create("b", "c")
+		c.start(2)
+		c.wantLastCreated(0, "c")
+		if ids, err := c.lastCreated(2); !errors.Is(err, history.ErrUnknown) {
+			t.Errorf("on the node that was away, the latest change created %v (%v)", ids, err)
+		}
+		c.create("d")
+		c.wantLastCreated(2, "d")
 	})
 }

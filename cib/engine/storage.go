@@ -42,6 +42,7 @@ type storage struct {
 	startedStale bool
 	unsaved      []*replica.Persist // versions of the document that are not stored yet
 	mark         replica.Mark       // mark of the latest version
+	saved        uint64             // index of the latest version that was stored
 	discards     []*etree.Element   // discarded documents, which must be saved before any version
 	rescued      bool               // the document that the previous process saved in RunDir is still needed
 	wait         time.Duration      // delay before the next retry of a failed save
@@ -178,10 +179,17 @@ func (e *Engine) saveVersions() error {
 		e.disk.discards = e.disk.discards[1:]
 	}
 	versions := make([]disk.Marked, len(e.disk.unsaved))
+	last := e.disk.saved
 	for i, p := range e.disk.unsaved {
-		versions[i] = disk.Marked{Root: p.Root, Mark: disk.Mark(p.Mark)}
+		skips := p.Index != last+1 // versions are dropped while the disk fails or falls behind
+		versions[i] = disk.Marked{Root: p.Root, Mark: disk.Mark(p.Mark), Combined: p.Replaced || skips}
+		last = max(last, p.Index)
 	}
-	return e.disk.store.AddMarked(versions...)
+	if err := e.disk.store.AddMarked(versions...); err != nil {
+		return err
+	}
+	e.disk.saved = last
+	return nil
 }
 
 // scheduleRewrite schedules the next rewrite of cib.xml.

@@ -88,12 +88,19 @@ func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Elemen
 	return root, err
 }
 
-// Around returns the configurations before and after the change that produced a version.
+// Around returns the configurations before and after the change that produced a version. It returns
+// [ErrUnknown] if the log has that change only in combination with others.
 func Around(now *etree.Element, changes Changes, version cib.Version) (before, after *etree.Element, err error) {
+	combined := false
 	after, before, err = revertUntil(now, Edits(changes), func(ch disk.Change) bool {
 		_, after := Versions(ch)
+		combined = ch.Combined
 		return after == version
 	}, false)
+	if err == nil && combined {
+		return nil, nil, fmt.Errorf("%w as a single change: this node caught up to version %d.%d in one step, so use the node "+
+			"where the change was made", ErrUnknown, version.AdminEpoch, version.Epoch)
+	}
 	if errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w: no logged change produced version %d.%d", err, version.AdminEpoch, version.Epoch)
 	}

@@ -136,6 +136,8 @@ type Persist struct {
 	// Mark is the replication metadata. It is stored atomically with Root, and returned in [Config.Mark] at the
 	// next start.
 	Mark Mark
+	// Replaced is set if a synchronization has replaced the configuration since the previous Persist.
+	Replaced bool
 }
 
 // A Discard action asks the caller to save a document whose changes were lost in a merge.

@@ -40,7 +40,10 @@ const maxUnstored = 4096
 
 var errDiskHangs = errors.New("the disk does not answer")
 
-func (c *Core) persist() {
+func (c *Core) persist() { c.persistDocument(false) }
+
+// persistDocument asks the caller to store the document. See [Persist.Replaced] for the argument.
+func (c *Core) persistDocument(replaced bool) {
 	c.persisted++
 	if n := len(c.unstored); n >= maxUnstored {
 		c.unstored[n-1].index = c.persisted
@@ -48,7 +51,7 @@ func (c *Core) persist() {
 		c.unstored = append(c.unstored, pendingPersist{index: c.persisted, pos: c.applied})
 	}
 	c.mark = c.record.mark()
-	c.act(&Persist{Index: c.persisted, Root: c.root, Mark: c.mark})
+	c.act(&Persist{Index: c.persisted, Root: c.root, Mark: c.mark, Replaced: replaced})
 }
 
 func (c *Core) onStored(ev *Stored) {

@@ -54,7 +54,7 @@ func (c *Core) installMerged(ch choice) {
 	c.root = root
 	c.act(&Publish{Old: old, New: root, Client: "cib_sync", Whole: true, Op: "cib_sync"})
 	if !sameConfig || operation.VersionOf(old) != operation.VersionOf(root) {
-		c.persist()
+		c.persistDocument(!sameConfig)
 	}
 	c.finishSync()
 }
