@@ -153,7 +153,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 // unless the commit is forced.
 func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
-	if mode.replace && !sameConfiguration(conf.Base(), now) {
+	if mode.replace && !sameConfiguration(conf.Seen(), now) {
 		if !force {
 			return nil, errors.New("the configuration was changed by somebody else in the meantime; run commit without 'replace' to keep both changes")
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/config"
@@ -206,8 +207,8 @@ func (sh *shell) loadSessionBase(ctx context.Context) (root *etree.Element, upTo
 }
 
 // editSession runs a command that edits the session's configuration. If the session's copy may be
-// outdated, editSession updates it first. Otherwise an edit could appear to change nothing, and would
-// never be committed.
+// outdated, or the configuration has changed since it was read, editSession updates the copy first.
+// Otherwise an edit could appear to change nothing, and would never be committed.
 //
 // If the confirm flag is set, the next commit sends a write even if the edit changed nothing.
 func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() error) error {
@@ -219,9 +220,30 @@ func (sh *shell) editSession(ctx context.Context, confirm bool, edit func() erro
 		}
 		sh.rebaseSessionOn(now)
 		s.upToDate = true
+	} else if err := sh.catchUp(ctx); err != nil {
+		return err
 	}
 	err := edit()
 	s.edited = s.edited || confirm && err == nil
+	return err
+}
+
+// catchUp brings other clients' configuration changes into the session's copy. It reads the whole CIB only if the
+// epochs have changed.
+func (sh *shell) catchUp(ctx context.Context) error {
+	var head cib.Result
+	err := sh.withCIB(func(store cib.Store) (err error) {
+		head, err = store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
+		return err
+	})
+	admin, epoch, _ := document.Versions(sh.session.conf.Base())
+	if err != nil || head.Version.AdminEpoch == admin && head.Version.Epoch == epoch {
+		return err
+	}
+	now, err := sh.loadLatestCIB(ctx)
+	if err == nil {
+		sh.session.conf = sh.session.conf.CatchUp(trial.Without(now))
+	}
 	return err
 }
 
@@ -360,7 +382,7 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 // cluster status if the CIB can be read, and the session's copy otherwise.
 func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
-	ran := filterActive(conf.Base(), conf, ids)
+	ran := filterActive(conf.Seen(), conf, ids)
 	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return ran

@@ -4,6 +4,8 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
@@ -30,11 +32,42 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
 		next.root.InsertChildAt(theirs.Index(), document.Clone(c.configuration()))
 		next.root.RemoveChild(theirs)
-		return next, nil
+		return next, c.addUnseenConflicts(nil)
 	}
 	root, conflicts := merge.Diff(c.base, c.root).Apply(now)
 	next.root = root
-	return next, conflicts
+	return next, c.addUnseenConflicts(conflicts)
+}
+
+// CatchUp rebases c without the user's knowledge, so that later edits apply to the current values. An edit that
+// overwrites something that has changed since [Config.Seen] is still a conflict in the next [Config.Rebase]. CatchUp
+// returns c itself if there is a conflict already.
+func (c *Config) CatchUp(now *etree.Element) *Config {
+	next, conflicts := c.Rebase(now)
+	if len(conflicts) > 0 {
+		return c
+	}
+	next.seen = c.Seen()
+	return next
+}
+
+// addUnseenConflicts extends a list by the conflicts between the changes in c and those that [Config.CatchUp]
+// brought in.
+func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
+	if c.seen == nil {
+		return list
+	}
+	_, conflicts := merge.Diff(c.base, c.root).Apply(c.seen)
+	for _, conflict := range conflicts {
+		if _, exists := c.Find(conflict.Object); conflict.Gone && (exists || c.section(conflict.Object, false).Parent() != nil) {
+			continue // the user changed something that is merely new
+		}
+		conflict.Gone = false
+		if !slices.Contains(list, conflict) {
+			list = append(list, conflict)
+		}
+	}
+	return list
 }
 
 // ChangedIDs lists the IDs of the objects that were added, changed or deleted.

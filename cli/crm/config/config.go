@@ -21,6 +21,7 @@ import (
 type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
+	seen *etree.Element // see [Config.Seen]; nil if it is the same as base
 	// provider looks up the OCF provider of an agent when the user types only the agent's type.
 	provider func(string) string
 
@@ -43,6 +44,9 @@ func (c *Config) Root() *etree.Element { return c.root }
 
 // Base returns the document as it was read.
 func (c *Config) Base() *etree.Element { return c.base }
+
+// Seen returns the document that the user knows. It is older than the base after a [Config.CatchUp].
+func (c *Config) Seen() *etree.Element { return cmp.Or(c.seen, c.base) }
 
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
 

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cli/crm/grammar"
+)
+
+// Another client changes the configuration while a session is open. A later edit in the session must take effect,
+// even if it restores what the session read at its start.
+func TestEditTakesEffectAfterAnotherClientsChange(t *testing.T) {
+	for _, c := range []struct{ theirs, own, want string }{
+		{"set o.stonith-enabled no", "set o.stonith-enabled false", "stonith-enabled=false"},
+		{"set o.stonith-enabled no", "property o: stonith-enabled=false batch-limit=9", "stonith-enabled=false batch-limit=9"},
+		{"delete web", "primitive web ocf:heartbeat:Dummy", "primitive web"},
+		{"rsc_defaults priority=1", "rsc_defaults resource-stickiness=2", "priority=1 resource-stickiness=2"},
+	} {
+		sh, out, _ := newTestShell(t)
+		sh.runLine(t.Context(), "configure")
+		theirs := &shell{io: sh.io, find: sh.find, levels: []*level{topLevel()}}
+		theirs.runLine(t.Context(), "configure "+c.theirs)
+		sh.runLine(t.Context(), c.own)
+		sh.runLine(t.Context(), "commit")
+		sh.runLine(t.Context(), "refresh")
+		conf := sh.session.conf
+		if got := conf.Text(conf.Objects(), grammar.Style{OneLine: true}); sh.failed || theirs.failed || !strings.Contains(got, c.want) {
+			t.Errorf("%s, then %s: want %s in\n%s%s", c.theirs, c.own, c.want, got, out)
+		}
+	}
+}
+
+func TestSessionDeletesResourceThatAnotherClientStopped(t *testing.T) {
+	sh, out, _ := newTestShell(t)
+	file := sh.io.Env("CIB_file")
+	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", activeStatus, 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sh.runLine(t.Context(), "configure")
+	stopped := strings.NewReplacer(` epoch="1"`, ` epoch="2"`, `type="Dummy"/>`,
+		`type="Dummy"><meta_attributes id="m"><nvpair id="m1" name="target-role" value="Stopped"/></meta_attributes></primitive>`)
+	if err := os.WriteFile(file, []byte(stopped.Replace(document1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sh.runLine(t.Context(), "delete web")
+	sh.runLine(t.Context(), "commit")
+	if _, kept := sh.session.conf.Find("web"); kept || sh.failed {
+		t.Errorf("the resource was not deleted:\n%s", out)
+	}
+}
