@@ -125,6 +125,7 @@ func runStages(
 		s.awaitRemotePrerequisites,
 		s.probeBeforeStoppingDependents,
 		s.keepRemovedNodesKnown,
+		s.postponeStartupFencing,
 		s.replanPostponedChanges,
 		s.makeGraph,
 		s.recheckAfterHolds,

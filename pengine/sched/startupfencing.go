@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// postponeStartupFencing removes the fencing of a remote node whose history was lost, if no cluster node is available to
+// connect it and no action has to wait for the fencing. That happens if the cluster starts with all nodes in standby, or
+// is stopped right after its start. Nothing suggests that the remote node is faulty, and it will be probed once it is
+// connected. It stays unclean until then.
+func (s *scheduler) postponeStartupFencing() {
+	if slices.ContainsFunc(s.nodes, func(n *node) bool { return !n.Remote && isAvailable(n) }) {
+		return
+	}
+	for _, n := range s.nodes {
+		f := s.fencingOf(n)
+		if f == nil || n.Seen || !n.HistoryLost(s.c) || n.Connection == nil || n.Connection.Any(status.Failed|status.ConnectFailed) {
+			continue
+		}
+		s.walk++
+		if !s.delaysService(f) {
+			f.set(optional)
+		}
+	}
+}
+
+// delaysService reports whether a start, stop, promotion or demotion is ordered after an action, directly or indirectly.
+// The caller has to increment s.walk first.
+func (s *scheduler) delaysService(a *action) bool {
+	if a.walk == s.walk {
+		return false
+	}
+	a.walk = s.walk
+	return slices.ContainsFunc(a.after, func(out *orderingEdge) bool {
+		return out.rel != 0 && (out.action.rsc != nil && out.action.changesService() || s.delaysService(out.action))
+	})
+}
