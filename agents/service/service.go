@@ -5,6 +5,8 @@ package service
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/quorate/quorate/agents"
@@ -28,10 +30,18 @@ type Scripts interface {
 type Class struct {
 	lsb     Scripts
 	systemd Manager
+	state   string // see WithState
 }
 
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
+
+// WithState returns a copy of the class that records in dir which services are run by their init scripts. If such a
+// script disappears, the stop of its service then fails. Without the record, systemd would report a successful stop,
+// because it does not know the service's processes.
+func (c *Class) WithState(dir string) *Class {
+	return &Class{lsb: c.lsb, systemd: c.systemd, state: dir}
+}
 
 func (c *Class) classFor(name string) Manager {
 	if c.lsb.Has(name) {
@@ -42,7 +52,49 @@ func (c *Class) classFor(name string) Manager {
 
 // Run runs an action of a service.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
-	return c.classFor(req.Type).Run(ctx, req)
+	byScript := c.lsb.Has(req.Type) || req.Action == "stop" && c.needsScript(ctx, req)
+	manager := c.systemd
+	if byScript {
+		manager = c.lsb
+	}
+	if req.Action == "start" {
+		c.record(req.Type, byScript)
+	}
+	res := manager.Run(ctx, req)
+	if res.Status == agents.StatusDone && res.Exit == agents.OK {
+		c.record(req.Type, byScript && req.Action != "stop")
+	}
+	return res
+}
+
+// needsScript reports whether a service may still run under its init script, because no unit has taken it over.
+func (c *Class) needsScript(ctx context.Context, req agents.Request) bool {
+	if _, err := os.Stat(c.recordPath(req.Type)); err != nil {
+		return false
+	}
+	req.Action = "monitor"
+	return c.systemd.Run(ctx, req).Exit != agents.OK
+}
+
+// record notes whether a service may be running under its init script. Errors are ignored, because a full disk must not
+// make an action fail.
+func (c *Class) record(name string, byScript bool) {
+	switch path := c.recordPath(name); {
+	case path == "":
+	case byScript:
+		_ = os.MkdirAll(c.state, 0o700)
+		_ = os.WriteFile(path, nil, 0o600)
+	default:
+		_ = os.Remove(path)
+	}
+}
+
+// recordPath returns the path of a service's record, or "" if the service cannot have one.
+func (c *Class) recordPath(name string) string {
+	if c.state == "" || !agents.ValidName(name) {
+		return ""
+	}
+	return filepath.Join(c.state, name)
 }
 
 // Metadata returns the metadata of a service.

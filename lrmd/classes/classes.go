@@ -49,7 +49,7 @@ func New(cfg Config) *Table {
 			},
 		}},
 		Row{"lsb", scripts},
-		Row{"service", service.New(scripts, units)},
+		Row{"service", service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service"))},
 		Row{"systemd", units},
 		Row{"heartbeat", heartbeat.New(heartbeat.Config{Dir: paths.Abs("/etc/ha.d/resource.d"), Env: base, Exec: run})},
 		Row{"stonith", Fence(cfg)},
