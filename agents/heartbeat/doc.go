@@ -7,6 +7,6 @@
 // The parameters named 1, 2 and so on are passed as arguments before the action, as in
 // "drbddisk r0 start". The output of the status action determines whether the resource is
 // running, and its exit code is ignored. As in Heartbeat, a running resource is not
-// started again, and a failed stop counts as successful if the resource is no longer
-// running.
+// started again, and a failed stop counts as successful if the status action then says that
+// the resource is not running.
 package heartbeat

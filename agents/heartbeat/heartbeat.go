@@ -4,6 +4,7 @@
 package heartbeat
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -78,7 +79,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		return s.call(ctx, "start")
 	case "stop":
 		r := s.call(ctx, "stop")
-		if r.Status == agents.StatusDone && r.Exit != agents.OK && s.call(ctx, "status").Exit == agents.NotRunning {
+		if r.Status == agents.StatusDone && r.Exit != agents.OK && s.confirmsStopped(ctx) {
 			r.Exit, r.Reason = agents.OK, ""
 		}
 		return r
@@ -112,6 +113,13 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 		}
 		return agents.GenericError
 	})
+}
+
+// confirmsStopped reports whether the status action says that the resource is not running. Silence is not enough,
+// because a broken script prints nothing either.
+func (s *script) confirmsStopped(ctx context.Context) bool {
+	r := s.call(ctx, "status")
+	return r.Exit == agents.NotRunning && len(bytes.TrimSpace(r.Stdout)) > 0
 }
 
 // positionalArgs converts the numbered parameters to positional arguments. Missing numbers

@@ -34,6 +34,7 @@ func TestScriptsFollowHeartbeatConventions(t *testing.T) {
 		{"start", "stopped", "7", "a b,,c,status,a b,,c,start,", agents.GenericError},
 		{"stop", "stopped", "1", "a b,,c,stop,a b,,c,status,", agents.OK},
 		{"stop", "Running", "1", "a b,,c,stop,a b,,c,status,", agents.GenericError},
+		{"stop", "", "2", "a b,,c,stop,a b,,c,status,", agents.GenericError},
 		{"promote", "", "0", "", agents.Unimplemented},
 	} {
 		log := filepath.Join(t.TempDir(), "log")
