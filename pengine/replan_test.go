@@ -173,7 +173,8 @@ func (d *simulatedDC) fireActions(out machine.Output) {
 		if err := d.w.check(a); err != nil {
 			d.t.Fatalf("%v", err)
 		}
-		key := graph.Key{ActionID: a.ID, TransitionID: d.number, UUID: "dc"}
+		targetRC, _ := strconv.Atoi(a.Attr("CRM_meta_op_target_rc"))
+		key := graph.Key{ActionID: a.ID, TransitionID: d.number, TargetRC: targetRC, UUID: "dc"}
 		d.ledger.Fired(a.ID, key, d.root)
 		d.inFlight[a.ID], d.keys[a.ID] = a, key
 		d.fired = append(d.fired, a.OperationKey+"@"+a.OnNode)

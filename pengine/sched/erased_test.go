@@ -111,3 +111,24 @@ func TestListedResourceIsStoppedIfNoProbeWouldUseItsName(t *testing.T) {
 		})
 	}
 }
+
+func TestPrerequisiteWaitsForFencingOfUnprobedDependent(t *testing.T) {
+	const listed, after = "p/ocf/pacemaker/Dummy", stoppingBase + "order o base top\n"
+	for name, tc := range map[string]struct{ list, text string }{
+		"no history":     {listed, "group top\n  primitive p\n"},
+		"pending probe":  {listed, "group top\n  primitive p\nran n1 p monitor rc=193 status=-1 target=7\n"},
+		"clone instance": {listed, "clone top\n  primitive p\n"},
+		"pending reload": {"", "group top\n  primitive p\nran n1 p monitor rc=193 status=-1 target=0\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleWithActiveList(t, "lost", tc.list, tc.text+after)
+			w.checkOrder(t, "stonith-n1-reboot@n1", "base_stop_0@n2")
+		})
+	}
+	t.Run("the dependent is not listed", func(t *testing.T) {
+		w := scheduleWithActiveList(t, "lost", "q/ocf/pacemaker/Dummy", "primitive q\nprimitive top\n"+after)
+		if w["base_stop_0@n2"] == nil || w.waits("base_stop_0@n2", "stonith-n1-reboot@n1", map[string]bool{}) {
+			t.Errorf("the stop is missing or waits for the fencing in %v", w)
+		}
+	})
+}

@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file enforces mandatory orderings that involve a resource on an unreachable remote or guest
-// node. Such a resource keeps running until the node has been fenced, so other actions have to wait for
-// the fencing.
+// This file enforces mandatory orderings that involve a resource on an unreachable node. Such a resource
+// keeps running until the node has been fenced, so other actions have to wait for the fencing.
 //
 // Pacemaker does not wait in these cases. For compatibility, the orderings in this file are omitted for
 // a CIB that comes from Pacemaker.
@@ -52,14 +51,14 @@ func (s *scheduler) awaitFencingOfPromotedReplicas() {
 	}
 }
 
-// awaitHiddenDependents protects an unprobed resource that may be running on a disconnected node. The
+// awaitHiddenDependents protects an unprobed resource that may be running on a lost or disconnected node. The
 // resource's prerequisites are not stopped or demoted until the node has been probed or fenced. If the
 // node is a guest that goes down unprobed, the resource's starts and promotions elsewhere also wait
 // until the guest is down.
 func (s *scheduler) awaitHiddenDependents() {
 	var needs requirements
 	for _, n := range s.nodes {
-		if !s.mayRunUnseen(n) {
+		if lost := !n.Remote && n.Unclean && len(n.Unprobed) > 0; !lost && !s.mayRunUnseen(n) {
 			continue
 		}
 		if needs == nil {
@@ -86,10 +85,10 @@ func (s *scheduler) awaitHiddenDependents() {
 }
 
 // proofsOfStateOn returns the actions in the graph that will establish whether a primitive is running
-// on a remote or guest node. Examples are a probe and the fencing of the node. It returns nil if the
-// state is already known or if the graph has no such action.
+// on a node. Examples are a probe and the fencing of the node. It returns nil if the state is already
+// known or if the graph has no such action. A cluster node can hide only the resources that it has listed.
 func (r *rsc) proofsOfStateOn(n *node) []*action {
-	if r.knownOn(n) || !r.mayBeActiveOn(n) {
+	if r.knownOn(n) || n.Remote && !r.mayBeActiveOn(n) || !n.Remote && !r.isReportedBy(n) {
 		return nil
 	}
 	if f := r.s.fencingOf(n); f != nil && f.belongsInGraph() {

@@ -408,6 +408,11 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	}
 	r := h.r
 	switch h.task {
+	case "monitor":
+		// A pending reload is recorded as a probe that expects success, and overwrites the start in the history.
+		if h.intervalMS == 0 && h.target == ExitOK && r.Role < RoleStarted && h.c.IsRunByQuorate() {
+			r.setActive()
+		}
 	case "start":
 		r.Set(StartPending)
 		r.setActive()
