@@ -102,6 +102,16 @@ func (c *Core) sendReport() {
 // reports lists the latest connectivity report of each node, sorted by node.
 type reports []report
 
+// of returns the nodes that node n cannot hear, according to its latest report.
+func (r *reports) of(n messaging.NodeID) nodeSet {
+	for _, e := range *r {
+		if e.node == n {
+			return e.deaf
+		}
+	}
+	return nil
+}
+
 func (r *reports) update(n messaging.NodeID, deaf nodeSet) {
 	i, found := slices.BinarySearchFunc(*r, n, func(e report, n messaging.NodeID) int { return cmp.Compare(e.node, n) })
 	switch {
@@ -231,4 +241,31 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 		}
 	}
 	return best.has(c.self) && len(best) > len(c.memb)
+}
+
+// isAccuserInDoubt reports whether to ignore a member's proposal for now, because that member is
+// the only one that cannot hear several other members. If those members are alive, excluding their
+// accuser leaves a larger ring.
+//
+// The first such proposal only starts the negotiation, which every live member answers. The accuser
+// repeats its proposal one join interval later. This node then accepts it, unless at least two of
+// the accused members have answered. In that case the accuser is excluded by the usual means: an
+// accused member rejects it, or the consensus timeout expires.
+//
+// A proposal that a second node supports is never ignored. That node cannot withdraw its support,
+// so excluding the accuser would add to the loss.
+func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
+	if !c.memb.has(from) || theirFailed.has(c.self) {
+		return false
+	}
+	accused := c.reports.of(from).filter(theirFailed.has).filter(c.memb.has).minus(c.failed)
+	for _, r := range c.reports {
+		if r.node != from && c.memb.has(r.node) && !c.failed.has(r.node) {
+			accused = accused.minus(r.deaf)
+		}
+	}
+	if repeated && c.state == Gather {
+		accused = accused.filter(c.consensus.has)
+	}
+	return len(accused) > 1
 }

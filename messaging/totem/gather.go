@@ -78,6 +78,7 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		return
 	}
 	c.observeRingSeq(j.RingSeq)
+	repeated := c.reports.of(from).equal(j.Deaf)
 	c.reports.update(from, j.Deaf)
 	switch c.state {
 	case Operational:
@@ -97,18 +98,25 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 			return
 		}
 	}
-	c.processJoin(from, j)
+	c.processJoin(from, j, repeated)
 }
 
-// processJoin merges another node's proposal into this node's proposal.
-func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
+// processJoin merges another node's proposal into this node's proposal. The repeated parameter is
+// true if the sender has already reported the same unreachable nodes.
+func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	if j.Leave {
 		c.onLeave(from)
 		return
 	}
 	proc, failed := nodeSet(j.Proc), nodeSet(j.Failed)
 	changed := false
-	if !c.failed.has(from) {
+	switch {
+	case c.failed.has(from):
+	case c.isAccuserInDoubt(from, failed, repeated):
+		// The accuser needed about one token timeout to notice the fault. A full consensus timeout
+		// on top of that could outlast the quorum lease.
+		c.shortenTimer(TimerConsensus, c.cfg.Consensus/2)
+	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
 	// Do not answer every proposal that cannot be merged. Otherwise two nodes that

@@ -42,6 +42,13 @@ func (c *Core) setTimer(id TimerID, after time.Duration) {
 	}
 }
 
+// shortenTimer makes a running timer expire after the given time, unless it would expire sooner.
+func (c *Core) shortenTimer(id TimerID, after time.Duration) {
+	if t := &c.timers[id]; t.armed && t.at > c.now+after {
+		c.setTimer(id, after)
+	}
+}
+
 func (c *Core) stopTimer(id TimerID) { c.timers[id].armed = false }
 
 // onTimer handles a [Timer] event.
