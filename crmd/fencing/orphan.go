@@ -11,7 +11,8 @@ import (
 // When a ring splits, each partition has a copy of the fencing operations in progress. This file decides which
 // partition continues an operation:
 //
-//   - The requester's partition always continues it.
+//   - The requester's partition continues it, but needs quorum to cut an absent node off from storage or the network.
+//     Such a node keeps running, and its own partition would not know that it has to be unfenced.
 //   - A partition with quorum continues it if the cluster itself requested it. It drops a client's request, because the
 //     client's own partition may already have reported a failure to the client.
 //   - Any other partition must not run a device, because the target may already have been fenced and be back in
@@ -30,7 +31,20 @@ const (
 	Minority
 )
 
-const orphanedWhy = "this partition has no quorum, and the node that made the request has left it"
+// minorityWhy returns why a partition without quorum must not continue the operation.
+func (o *op) minorityWhy(m callContext) string {
+	if o.cutsOffAbsentNode(m) {
+		return "this partition has no quorum, and " + o.req.Target + " may be using its disks in one that has it"
+	}
+	return "this partition has no quorum, and the node that made the request has left it"
+}
+
+// cutsOffAbsentNode reports whether the current level revokes the storage or network access of a node outside this
+// partition.
+func (o *op) cutsOffAbsentNode(m callContext) bool {
+	revokes := func(s step) bool { return s.device.Unfences && s.action != "on" }
+	return slices.ContainsFunc(o.levels[0].steps, revokes) && !m.hasRunner(o.req.Target)
+}
 
 // dropClientsOf drops the requests of the clients on a node that has left. If the node returns and a client is
 // still waiting, the node repeats the request.
@@ -61,10 +75,13 @@ func (l *Log) AwaitsFirstDevice(op string) bool {
 }
 
 // standingFor returns whether this partition may continue a fencing operation (see [Standing]). That normally
-// depends on quorum. However, the partition may always continue if it is partway through a fencing level, or if
-// one of its own nodes requested the operation.
+// depends on quorum. However, the partition may continue if it is partway through a fencing level, or if
+// one of its own nodes requested the operation. That excludes a client's request to cut off an absent node.
+// For the cluster's own requests, see [Target.OutOfReach].
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
-	isHere := func(req Request) bool { return m.hasRunner(req.Origin) }
+	isHere := func(req Request) bool {
+		return m.hasRunner(req.Origin) && (req.isFromCluster() || !o.cutsOffAbsentNode(m))
+	}
 	if c.Standing == nil || o.levels[0].at > 0 || slices.ContainsFunc(o.requests(), isHere) {
 		return Entitled
 	}

@@ -86,3 +86,29 @@ func TestAbandonedFencingRequestIsNotRunLater(t *testing.T) {
 		t.Errorf("got %+v, want the failure again", out)
 	}
 }
+
+// The partition with quorum would keep the target as a member, although the target has lost its disks.
+func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
+	for _, tc := range []struct {
+		name, target, action string
+		storage              bool
+		standing             Standing
+		wantRun              bool
+	}{
+		{"absent target", "n3", "reboot", true, Minority, false},
+		{"quorum", "n3", "reboot", true, Entitled, true},
+		{"member", "n2", "reboot", true, Minority, true},
+		{"power switch", "n3", "reboot", false, Minority, true},
+		{"unfencing", "n3", "on", true, Minority, true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := NewLog().Coordinator(ids("run"))
+			c.Standing = func() Standing { return tc.standing }
+			req := Request{ID: "op", Target: tc.target, Action: tc.action, Client: "stonith_admin", Origin: "n1"}
+			out := c.Start(0, wall, req, [][]Device{{{ID: "a", Unfences: tc.storage}}}, []Runner{{Name: "n1"}, {Name: "n2"}})
+			if ran := len(out.Runs) == 1; ran != tc.wantRun || c.Busy(tc.target) != tc.wantRun {
+				t.Errorf("got %+v, want a run: %v", out, tc.wantRun)
+			}
+		})
+	}
+}

@@ -183,7 +183,7 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	case l.at > 0:
 		return "" // A level whose first step has run is never canceled halfway.
 	case c.standingFor(m, o) == Minority:
-		return orphanedWhy
+		return o.minorityWhy(m)
 	}
 	t := c.target(m, o.req.Target)
 	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.whyUnneeded(t) == "" }) {
