@@ -42,6 +42,10 @@ type service struct {
 	arriving  bool // the node has not yet run a migrate_from with the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped
+
+	startedAt time.Duration // when the service started on this machine, or arrived there
+	// These two fields are set if another machine has started or promoted the instance while this one had no disks.
+	startedElsewhere, promotedElsewhere bool
 }
 
 func (s *service) active() bool  { return s != nil && !s.dead }
@@ -186,12 +190,12 @@ func (r *agentRun) applyEarlyEffects() {
 		w.checkStart(r.m, r.spec, op.Resource)
 		r.m.fencingStatus.needsTicket = r.m.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
 		if !s.active() {
-			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"]}
+			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"], startedAt: w.now}
 		}
 	case "promote":
 		if s.active() {
 			w.checkPromote(r.m, s)
-			s.promoted, s.demoting = true, false
+			s.promoted, s.demoting, s.promotedElsewhere = true, false, false
 		}
 	case "demote":
 		if s.active() && s.promoted {
@@ -342,6 +346,8 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 		return outcome.GenericError
 	}
 	delete(source.services, s.name)
+	r.w.checkDisks(target, s.name)
+	s.startedAt = r.w.now
 	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s
 	target.fencingStatus.needsTicket = target.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"

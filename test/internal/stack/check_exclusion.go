@@ -10,6 +10,9 @@ import "slices"
 
 // checkStart checks that an instance may start on a machine.
 func (w *world) checkStart(m *machine, r *resource, instance string) {
+	w.checkDisks(m, instance)
+	w.checkRestart(m, r, instance)
+	w.noteTakeover(m, instance, false)
 	w.checkInstanceLimit(m, instance, r.maxInstances(), "started", func(*service) bool { return true })
 	if r.first == nil || r.first.endedWithoutStop || slices.ContainsFunc(w.machines, w.isAssumedStopped) {
 		return
@@ -28,6 +31,8 @@ func (w *world) checkStart(m *machine, r *resource, instance string) {
 }
 
 func (w *world) checkPromote(m *machine, s *service) {
+	w.checkDisks(m, s.name)
+	w.noteTakeover(m, s.name, true)
 	w.checkInstanceLimit(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
@@ -45,7 +50,7 @@ func (w *world) checkLeak(m *machine, s *service) {
 func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {
-		if o == m {
+		if o == m || !o.hasDisks() || !m.hasDisks() {
 			continue
 		}
 		s := o.services[instance]
@@ -119,8 +124,11 @@ func (w *world) allMembersWorking() bool {
 
 // checkStop checks that a service may be stopped or demoted.
 func (w *world) checkStop(m *machine, s *service, action string) {
-	if !s.healthy() {
+	if !s.healthy() || !m.hasDisks() {
 		return
+	}
+	if action == "stop" {
+		m.noteHealthyStop(s)
 	}
 	if w.noCauseToStop {
 		w.fail("G3", "a healthy resource was stopped without a cause", "%s of %s on %s", action, s.name, m.name)
@@ -130,7 +138,7 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	}
 	for _, o := range w.machines {
 		for _, then := range o.sortedServices() {
-			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived
+			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived && o.hasDisks()
 			// If a resource is ordered after a clone, the order applies only to the clone
 			// instance that the resource is colocated with.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())

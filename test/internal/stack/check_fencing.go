@@ -119,7 +119,7 @@ func (w *world) onPowerLoss(m *machine, why string) {
 	// Remember the lost services only if a fence device has to act before their recovery. With
 	// watchdog fencing, the cluster only waits for a timeout. A guest is fenced by recovering
 	// its container.
-	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced {
+	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced && m.hasDisks() {
 		m.fencingStatus.lostServices = m.services
 	}
 }
@@ -127,6 +127,8 @@ func (w *world) onPowerLoss(m *machine, why string) {
 // onRingFormed records which nodes a new ring has separated or brought together.
 func (w *world) onRingFormed(r *ring, previous map[*bus]*ring) {
 	w.activeAt = w.now
+	w.noteMinority(r)
+	w.noteReturns(r, previous)
 	for _, b := range r.members {
 		old := previous[b]
 		if old == nil {
@@ -159,7 +161,7 @@ func (w *world) onRingFormed(r *ring, previous map[*bus]*ring) {
 // rememberServices records which services a node ran when the other nodes lost it. The
 // node may stop those services by itself, but the other nodes cannot know that.
 func (w *world) rememberServices(m *machine) {
-	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.fencingStatus.falselyFenced {
+	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.fencingStatus.falselyFenced || !m.hasDisks() {
 		return
 	}
 	m.fencingStatus.lostServices = map[string]*service{}
@@ -353,7 +355,7 @@ func (w *world) updateFencingStatus() {
 			st.lacksWatchdog = false
 		}
 		switch {
-		case !m.isHealthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:
+		case !m.isHealthy() || m.remote == nil && w.isSplit():
 			st.healthySince = 0
 			if st.cause == "" {
 				st.cause = "it is not a working member of a partition with quorum"
@@ -415,9 +417,9 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	}
 }
 
-// checkReset checks that a machine has a cause to reset itself.
+// checkReset checks that a machine has a cause to reset itself. The loss of its disks is one.
 func (w *world) checkReset(m *machine) {
-	if w.causeToFence(m) == "" {
+	if w.causeToFence(m) == "" && m.hasDisks() {
 		w.fail("G3", "a node reset itself without a cause", "%s", m.name)
 	}
 }

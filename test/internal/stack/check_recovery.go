@@ -33,9 +33,11 @@ type recovery struct {
 	failures map[placement]int
 	anyFault bool          // some operation has failed
 	causeAt  time.Duration // the time of the latest step that may justify a stop
-	stopping []*machine
-	of       *etree.Element // the configuration from which the settings map was built
-	settings map[string]*etree.Element
+	// changedUntil is when the latest change of a resource or a placement rule was made, or will be undone.
+	changedUntil time.Duration
+	stopping     []*machine
+	of           *etree.Element // the configuration from which the settings map was built
+	settings     map[string]*etree.Element
 }
 
 type placement struct {
@@ -78,6 +80,9 @@ func (w *world) beforeStep(l Line) {
 	rc := &w.recovery
 	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
 	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt))
+	if slices.Contains(changes, l.Verb) {
+		rc.changedUntil = max(rc.changedUntil, w.now+l.duration("for", 0))
+	}
 	if !harmless {
 		rc.causeAt = w.now
 	}
@@ -145,16 +150,17 @@ func (w *world) checkRecovery() bool {
 	}
 	limit := recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
 	if rc.waited > limit {
-		w.fail("G4", kind, "%s, for %v", what, w.now-rc.since)
+		w.failWithin(w.limitOfRecovery(what), "G4", kind, "%s, for %v", what, w.now-rc.since)
 	}
 	return true
 }
 
-// healthyQuorateNodes returns the healthy nodes of the partition with quorum.
+// healthyQuorateNodes returns the healthy nodes of the partition with quorum. A node that has lost
+// its disks in a two-node split is left out.
 func (w *world) healthyQuorateNodes() []*machine {
 	var able []*machine
 	for _, m := range w.nodes {
-		if m.isHealthy() && (len(able) == 0 || m.bus.ring == able[0].bus.ring) {
+		if m.isHealthy() && (m.hasDisks() || !w.isSplit()) && (len(able) == 0 || m.bus.ring == able[0].bus.ring) {
 			able = append(able, m)
 		}
 	}
@@ -168,7 +174,11 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		w.recovery.settled = false
 		return true
 	}
-	canFence := w.cfg.fencing != "none" && w.device.faultAt(w.now) == ""
+	if w.waitsForUnfencing(able) {
+		w.recovery.settled = false
+		return true
+	}
+	canFence := w.canFence(able)
 	for _, m := range w.machines {
 		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
 		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
@@ -321,7 +331,7 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 // If the last argument is not nil, only that machine is considered.
 func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
-		if on != nil && m != on || m.remote == nil && m.side != able[0].side {
+		if on != nil && m != on || m.remote == nil && m.side != able[0].side || !m.hasDisks() {
 			continue
 		}
 		for _, s := range m.services {

@@ -22,6 +22,8 @@ type config struct {
 	latency     time.Duration // the maximum delay of a message
 	resources   []*resource
 	remotes     []Line
+	circuits    []*circuit
+	devices     []*device // the devices of all circuits
 }
 
 // A resource is one primitive, which may be cloned.
@@ -45,6 +47,8 @@ func readConfig(s Scenario) *config {
 		switch l.Verb {
 		case "cluster":
 			c.line = l
+		case "device":
+			c.addCircuit(l)
 		case "remote":
 			c.remotes = append(c.remotes, l)
 		case "resource":
@@ -53,6 +57,9 @@ func readConfig(s Scenario) *config {
 				c.addResource(l, fmt.Sprintf("%s-%d", l.text("name", "r"), i))
 			}
 		}
+	}
+	if len(c.circuits) == 0 {
+		c.addCircuit(Line{Verb: "device"})
 	}
 	l := c.line
 	c.nodes = min(max(l.number("nodes", 3), 2), 5)
@@ -152,7 +159,9 @@ func (c *config) document() string {
 	for _, r := range c.resources {
 		c.writeConstraints(&x, r)
 	}
-	x.add(`</constraints><rsc_defaults><meta_attributes id="defaults">`)
+	x.add(`</constraints>`)
+	c.writeTopology(&x)
+	x.add(`<rsc_defaults><meta_attributes id="defaults">`)
 	x.pair("defaults", "resource-stickiness", "100")
 	x.add(`</meta_attributes></rsc_defaults></configuration><status/></cib>`)
 	return x.String()
@@ -172,12 +181,7 @@ func (c *config) writeOptions(x *xmlText) {
 
 func (c *config) writeResources(x *xmlText) {
 	if c.fencing == "device" {
-		x.add(`<primitive id="switch" class="stonith" type="fence_switch"><instance_attributes id="switch-params">`)
-		x.pair("switch", "pcmk_host_list", "node1 node2 node3 node4 node5 node6 far")
-		if c.twoNode() {
-			x.pair("switch", "pcmk_delay_base", "node1:5s")
-		}
-		x.add(`</instance_attributes></primitive>`)
+		c.writeDevices(x)
 	}
 	for _, l := range c.remotes {
 		name := l.text("name", "far")

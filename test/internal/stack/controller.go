@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/replica"
@@ -309,10 +308,9 @@ func (c *controller) delegateAction(a step.Action) {
 	case step.RunFence:
 		c.runFence(a)
 	case step.DescribeFence:
-		info := fence.Info{Actions: []string{"on", "off", "reboot"}}
-		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: info})
+		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: describeFenceAgent(a.Agent)})
 	case step.CheckFence:
-		c.deliver(answerStream, step.FenceChecked{Err: c.w.device.check(c.w.now)})
+		c.deliver(answerStream, step.FenceChecked{Err: c.w.cfg.device(a.Device.ID).check(c.w.now)})
 	case step.Vouch:
 		c.deliver(answerStream, step.Vouched{})
 	case step.Feed:

@@ -5,46 +5,54 @@ package stack
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A device is the power switch that all machines are plugged into.
+// slowDeviceTime is the extra time that a device with the fault "slow" takes. It is longer than the
+// default boot time, and shorter than the timeout of a fence agent.
+const slowDeviceTime = 25 * time.Second
+
+var (
+	errDevice        = errors.New("the fence device does not answer")
+	errNoReservation = errors.New("only another node with a reservation can revoke a reservation")
+	errNotOnTarget   = errors.New("a node must register its own reservation")
+)
+
+// A device is a fence device to which all machines are connected.
 type device struct {
-	fault string // "fails", "hangs" or "lies"
-	until time.Duration
-	// seenBoots records, for each pair of nodes, the boot count of one node when the other last saw it
-	// in the controllers' group.
-	seenBoots map[sighting]int
+	name    string
+	circuit *circuit
+	fault   string // "fails", "hangs", "slow" or "lies"
+	until   time.Duration
+	// outlets holds the position of each outlet that the device has switched, with true for on. A
+	// device of the kind "switch" presses a machine's power button, and has no outlets.
+	outlets map[*machine]bool
 }
 
-// A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
-type sighting struct{ by, of *machine }
-
-// noteControllers records that each member of the controllers' group has seen the current boot of
-// every member.
-func (d *device) noteControllers(members []*member) {
-	if d.seenBoots == nil {
-		d.seenBoots = map[sighting]int{}
+// isOn reports whether the device supplies a machine with power or with its disks. At the start of a
+// run, all machines have power and none has its disks.
+func (d *device) isOn(m *machine) bool {
+	if on, switched := d.outlets[m]; switched {
+		return on
 	}
-	for _, by := range members {
-		for _, of := range members {
-			if of.client.alive() {
-				d.seenBoots[sighting{by.bus.m, of.bus.m}] = of.bus.m.boots
-			}
-		}
-	}
+	return !d.circuit.isStorage()
 }
-
-var errDevice = errors.New("the power switch does not answer")
 
 func (d *device) faultAt(now time.Duration) string {
 	if now < d.until {
 		return d.fault
 	}
 	return ""
+}
+
+// isBroken reports whether the device cannot be relied on. A slow device still works.
+func (d *device) isBroken(now time.Duration) bool {
+	return d.faultAt(now) != "" && d.fault != "slow"
 }
 
 func (d *device) check(now time.Duration) error {
@@ -54,43 +62,122 @@ func (d *device) check(now time.Duration) error {
 	return nil
 }
 
+// describeFenceAgent returns the metadata of a modeled fence agent.
+func describeFenceAgent(agent string) fence.Info {
+	reserves := agent == "fence_reservation"
+	return fence.Info{Actions: []string{"on", "off", "reboot"}, OnAutomatic: reserves, OnTarget: reserves}
+}
+
+// sightings records, for each pair of nodes, the boot count of one node when the other last saw it
+// in the controllers' group.
+type sightings map[sighting]int
+
+// A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
+type sighting struct{ by, of *machine }
+
+// noteControllers records that each member of the controllers' group has seen the current boot of
+// every member.
+func (s sightings) noteControllers(members []*member) {
+	for _, by := range members {
+		for _, of := range members {
+			if of.client.alive() {
+				s[sighting{by.bus.m, of.bus.m}] = of.bus.m.boots
+			}
+		}
+	}
+}
+
 // runFence runs the fence agent after the delay that the request asks for. Once the agent
 // has started, it acts even if the controller dies.
 func (c *controller) runFence(a step.RunFence) {
 	c.after(a.Run.Delay, func() {
-		w, target := c.w, c.w.machine(a.Run.Target)
+		w, target, d := c.w, c.w.machine(a.Run.Target), c.w.cfg.device(a.Device.ID)
 		answer := func(err error) {
 			c.deliver(answerStream, step.FenceRan{ID: a.Run.ID, Op: a.Run.Op, Err: err})
 		}
-		if target == nil || a.Run.Action == "on" {
+		switch {
+		case target == nil:
 			answer(nil)
 			return
+		case a.Run.Action == "on" && d.circuit.kind == "reservation" && target != c.m:
+			answer(&fencing.Failure{Cause: fencing.OnTargetOnly, Err: errNotOnTarget})
+			return
 		}
-		run := agentStart{by: c.m, target: target, at: w.now, controller: target.controller}
-		run.seenBoot = w.device.seenBoots[sighting{c.m, target}]
-		fault := w.device.faultAt(w.now)
-		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
-		w.checkFencing(c.m, target, a.Run.Op)
-		w.trigger(moment{kind: "fence", node: target, peer: c.m})
-		takes := w.cfg.fenceTime + w.randomBetween(0, 300*time.Millisecond)
-		if fault == "hangs" || takes > a.Run.Timeout {
+		run := agentStart{
+			by: c.m, target: target, at: w.now, controller: target.controller, seenBoot: w.seenBoots[sighting{c.m, target}],
+			device: d, op: a.Run.Op, action: a.Run.Action, fault: d.faultAt(w.now),
+		}
+		w.onFenceAgentStart(run)
+		takes := d.circuit.line.duration("time", w.cfg.fenceTime) + w.randomBetween(0, 300*time.Millisecond)
+		if run.fault == "slow" {
+			takes += slowDeviceTime
+		}
+		if run.fault == "hangs" || takes > a.Run.Timeout {
 			w.busyUntil = max(w.busyUntil, w.now+a.Run.Timeout)
 			c.after(a.Run.Timeout, func() { answer(&fencing.Failure{Cause: fencing.TimedOut, Err: errDevice}) })
 			return
 		}
 		w.busyUntil = max(w.busyUntil, w.now+takes)
-		w.after(takes, c.m.untilPowerLoss(func() {
-			if fault == "fails" {
-				answer(errDevice)
-				return
-			}
-			conclusive := fault != "lies" && !w.isFencingInconclusive(run)
-			w.switchOff(target, a.Run.Action, fault == "lies")
-			w.onFenced(c, target, conclusive)
-			answer(nil)
-		}))
+		w.after(takes, c.m.untilPowerLoss(func() { answer(c.completeFenceAgent(run)) }))
 	})
 }
+
+// onFenceAgentStart checks that a fence agent has a cause, and triggers the steps that wait for it.
+//
+// The cluster completes a level once one of its devices has acted, so only the beginning of a level
+// needs a cause. It does no harm to cut off a machine that has no disks.
+func (w *world) onFenceAgentStart(run agentStart) {
+	m, circuit := run.target, run.device.circuit
+	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
+	if run.action == "on" {
+		w.trigger(moment{kind: "unfence", node: m, peer: run.by})
+		return
+	}
+	if circuit.isStorage() {
+		m.storage.disturbedAt = w.now
+	}
+	if !slices.Contains(w.begunLevels, run.level()) && (!circuit.isStorage() || m.hasDisks()) {
+		w.checkFencing(run.by, m, run.op)
+	}
+	w.trigger(moment{kind: "fence", node: m, peer: run.by})
+}
+
+// completeFenceAgent applies the effects of a fence agent, and returns its result.
+func (c *controller) completeFenceAgent(run agentStart) error {
+	w, d, m := c.w, run.device, run.target
+	switch {
+	case run.fault == "fails":
+		return errDevice
+	case run.action == "on":
+		w.switchOn(d, m)
+		return nil
+	case d.circuit.kind == "reservation" && d.isOn(m) && (m == c.m || !d.isOn(c.m)):
+		return errNoReservation
+	}
+	alone := len(w.cfg.devicesOfLevel(d.circuit.level)) == 1
+	if !alone {
+		w.begunLevels = append(w.begunLevels, run.level())
+	}
+	// Only a power switch that forms a whole level ends the operation at once and proves that the machine is down.
+	conclusive := alone && d.circuit.kind == "switch" && run.fault != "lies" && !w.isFencingInconclusive(run)
+	if d.circuit.isStorage() && m.hasDisks() {
+		m.limits.cutOffBy = c
+	}
+	if w.switchOff(run) {
+		w.script.fenced = m
+		w.onFenced(c, m, conclusive)
+	}
+	w.trigger(moment{kind: "switched", node: m, peer: c.m})
+	return nil
+}
+
+// A levelRun identifies one level of one fencing operation.
+type levelRun struct {
+	op    string
+	level int
+}
+
+func (run agentStart) level() levelRun { return levelRun{run.op, run.device.circuit.level} }
 
 // An agentStart records the situation at the start of a fence agent.
 type agentStart struct {
@@ -98,6 +185,10 @@ type agentStart struct {
 	at         time.Duration
 	controller *controller // the target's controller at that moment
 	seenBoot   int         // the target's boot count as last seen by the fencing node
+	device     *device
+	op         string // the ID of the fencing operation
+	action     string
+	fault      string // the device's fault at that moment
 }
 
 // isFencingInconclusive reports whether the cluster may doubt that the target is down, even though the
@@ -115,7 +206,7 @@ func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus
 	returned := st.recoveredAt > run.at || st.healthySince == 0 && m.isHealthy()
-	metNewBoot := w.device.seenBoots[sighting{run.by, m}] != run.seenBoot
+	metNewBoot := w.seenBoots[sighting{run.by, m}] != run.seenBoot
 	if m.remote != nil || !returned && !metNewBoot {
 		return false
 	}
@@ -135,15 +226,51 @@ func (w *world) isFencingInconclusive(run agentStart) bool {
 	return !m.isHealthy() || len(run.by.fencingStatus.probedAt) == 0
 }
 
-func (w *world) switchOff(target *machine, action string, lie bool) {
+// switchOff applies the action "off" or "reboot". It reports whether the target now counts as fenced,
+// which is not the case while another device of the circuit still supplies the target.
+func (w *world) switchOff(run agentStart) bool {
 	w.noteNewWork()
-	switch {
-	case lie:
+	switch d, target := run.device, run.target; {
+	case run.fault == "lies":
 		target.fencingStatus.falselyFenced, target.fencingStatus.deception = true, lieTold
 		w.noteFencingCause(target, "a device claimed to have fenced it")
-	case action == "off" || !target.on && target.fencingStatus.unplugged:
+	case d.circuit.kind != "switch":
+		return w.switchOutletOff(d, target)
+	case run.action == "off" || !target.on && target.fencingStatus.unplugged:
 		target.powerOff("it was fenced")
 	default:
 		target.reset("it was fenced")
+	}
+	return true
+}
+
+// switchOutletOff switches off one outlet, and reports whether all outlets of the circuit are now off. The
+// action "reboot" has the same effect, because package crmd/fencer turns it into "off" for a storage device,
+// and a power strip is never alone in its level.
+func (w *world) switchOutletOff(d *device, m *machine) bool {
+	d.outlets[m] = false
+	w.logf(m, "%s is off", d.name)
+	switch {
+	case d.circuit.supplies(m):
+		return false
+	case d.circuit.isStorage():
+		w.onCutOff(m)
+	default:
+		m.powerOff("it was fenced")
+	}
+	return true
+}
+
+// switchOn applies the action "on".
+func (w *world) switchOn(d *device, m *machine) {
+	hadDisks := m.hasDisks()
+	d.outlets[m] = true
+	w.logf(m, "%s is on", d.name)
+	w.activeAt = w.now
+	switch {
+	case d.circuit.isStorage():
+		w.onUnfenced(m, hadDisks)
+	case !m.on:
+		m.bootLater()
 	}
 }

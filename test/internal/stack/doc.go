@@ -16,17 +16,18 @@
 // The ring is modeled only by its guarantees: a total order of messages and virtual synchrony. Each
 // side of a partition notices the split at a different time, and daemons join their groups
 // independently. The simulation also uses models for the daemons' I/O code, the service manager,
-// clocks, disks, resource agents, the link to remote nodes, watchdogs and the fence device.
+// clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
 //
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric fencing,
-// fencing levels, bundles, utilization, access control or torn writes. A node that imitates an older
+// The simulation does not cover the Totem protocol itself, quorum devices, SBD, storage fencing of
+// remote nodes, bundles, utilization, access control or torn writes. A node that imitates an older
 // release runs the current code. It only announces an older protocol version, and has neither a
 // watchdog nor a boot ID.
 //
 // # Scenarios
 //
 // [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
-// scenario that fails. A scenario is written as text:
+// scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing. A
+// scenario is written as text:
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
@@ -38,11 +39,18 @@
 //	cluster   nodes token fencing=device|watchdog|none fence-time boot-time start-spread
 //	          compute-time latency small=NODE unplugged=MACHINE timing=SEED, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
+//	device    kind=switch|strips|fabric|reservation level time delay, and paths=2 for a fabric
 //	remote    reconnect (the remote node is called "far")
 //	resource  name kind=primitive|vm|clone|unique|promotable copies group guest after beside
 //	          prefer max notify priority on-fail failure-timeout migration-threshold ticket,
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
+//
+// A cluster without "device" lines has one power switch. The kind "strips" stands for two power strips,
+// and a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off
+// from its disks and leave it running. A fabric with two paths consists of two devices, and either one
+// provides the disks. A node must register its own reservation, and needs one to revoke another's.
+// Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
 //
 // These steps are faults:
 //
@@ -55,7 +63,7 @@
 //	fill-disk               node for of=journal|cib
 //	crash-service           resource sick
 //	fail-action             resource action how=error|timeout|unkillable times
-//	break-device            for how=fails|hangs|lies
+//	break-device            device for how=fails|hangs|slow|lies
 //
 // These steps are administrator commands, which run on the node that "via" names:
 //
@@ -68,11 +76,11 @@
 // for the end of all earlier faults. With "after", it waits for a fixed time instead. With "on", it
 // first waits for an event, which this package calls a moment. A moment is the beginning of an agent's
 // action (start, stop, promote, demote, migrate_to, migrate_from, probe), or one of the events
-// "queued", "fence", "join" and "merge".
+// "queued", "fence", "switched" (a fence device has acted), "unfence", "join" and "merge".
 //
 // A step selects a machine by name, or with "dc", "host:RESOURCE", "spare:RESOURCE" (a healthy
-// node other than the host), "it" (the machine where the moment happened) or "peer" (the other end
-// of a migration or fencing).
+// node other than the host), "fenced" (the machine that was fenced last), "it" (the machine where the
+// moment happened) or "peer" (the other end of a migration or fencing).
 //
 // Half of the generated scenarios concentrate on one part of the stack, such as fencing or the
 // executor. In about a third of the scenarios, nearly all steps target the same machine. Some
@@ -96,11 +104,21 @@
 //     of CIB daemons, and the status warns that its CIB may be outdated.
 //   - G5: no replica loses a write that a majority of replicas acknowledged.
 //
+// With storage fencing, a resource counts as active only while its machine has the disks. A machine must
+// not get the disks back under a resource that was recovered elsewhere, and a member without disks must
+// not start a resource unless it is being fenced (G1). An unfencing must not restart a resource on a
+// machine against which no storage device has run (G3). A fencing level needs a cause only when it begins.
+//
+// The generators cannot avoid two of the known limits in docs/operations/guarantees.md. A run that
+// reaches one of them fails, and [Failure.Limit] names the limit. The tests of random seeds count those
+// runs and do not fail because of them.
+//
 // # Running
 //
-//	go test ./test/internal/stack                                    # the first 450 seeds
+//	go test ./test/internal/stack                                    # the first seeds of each generator
 //	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
+//	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

@@ -250,7 +250,12 @@ func (w *world) failAction(l Line) {
 	}
 }
 
+// breakDevice injects a fault into the device that the step names, or to all devices.
 func (w *world) breakDevice(l Line) {
-	w.device.fault, w.device.until = l.text("how", "fails"), w.now+length(l)
+	for _, d := range w.cfg.devices {
+		if l.text("device", d.name) == d.name {
+			d.fault, d.until = l.text("how", "fails"), w.now+length(l)
+		}
+	}
 	w.afterFault(length(l), func() {})
 }

@@ -18,6 +18,7 @@ type generator struct {
 	features  []string
 	resources []Line
 	others    []string // the names of remote nodes and guests
+	devices   []string // the names of the fence devices, if the scenario has "device" lines
 	scenario  Scenario
 	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
 	machine, resource, daemon string

@@ -121,6 +121,9 @@ func (g *generator) drawInterferences(work string, verbs []string) {
 // pickMoment returns an event for the next step to wait for. It picks an event that
 // is likely to follow the given step, and prefers slow actions.
 func (g *generator) pickMoment(verb string) string {
+	if len(g.devices) > 0 {
+		return g.pickFencingMoment(verb)
+	}
 	if moments := eventsAfterOutage[verb]; moments != nil {
 		return oneOf(g, moments...)
 	}
@@ -232,6 +235,9 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 			withArg("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).
 			withArg("times", g.maybeOneOf(20, "2", "3"))
 	case "break-device":
+		if len(g.devices) > 0 {
+			return g.drawDeviceFault(l)
+		}
 		return l.withArg("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).withArg("for", oneOf(g, "20s", "1m", "3m"))
 	}
 	return g.drawCommand(l, atMoment).withArg("via", g.maybeOneOf(50, g.machine, g.node()))

@@ -93,7 +93,7 @@ func (r *ring) membersOf(g group) []*member {
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
 	if g == controllerGroup && len(members) > 0 {
-		members[0].bus.w.device.noteControllers(members)
+		members[0].bus.w.seenBoots.noteControllers(members)
 	}
 	for _, to := range members {
 		change := &messaging.ConfigChange{Ring: r.id}

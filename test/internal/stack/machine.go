@@ -67,6 +67,8 @@ type machine struct {
 	services      map[string]*service
 	holds         map[string]bool // the remote connections and fence devices that were started here
 	fencingStatus fencingStatus
+	storage       storageStatus
+	limits        limitStatus
 }
 
 // A crashLoop kills a daemon a fixed time after each start, and then keeps it down for a time.
@@ -91,7 +93,7 @@ func (m *machine) untilPowerLoss(f func()) func() {
 }
 
 func (m *machine) powerOn() {
-	if m.on || m.remote != nil && !m.remote.canBoot() {
+	if m.on || !m.hasPower() || m.remote != nil && !m.remote.canBoot() {
 		return
 	}
 	m.w.logf(m, "boots")
@@ -131,6 +133,11 @@ func (m *machine) powerOff(why string) {
 // reset restarts the machine, as a fence device or a watchdog does.
 func (m *machine) reset(why string) {
 	m.powerOff(why)
+	m.bootLater()
+}
+
+// bootLater starts the machine after the boot time, unless its power has failed by then.
+func (m *machine) bootLater() {
 	m.w.afterFault(m.w.cfg.bootTime+m.w.randomBetween(0, time.Second), func() {
 		if !m.fencingStatus.unplugged {
 			m.powerOn()
@@ -143,7 +150,7 @@ func (m *machine) startStack() {
 	if !m.on || m.enabled || m.remote == nil && !m.configured {
 		return
 	}
-	m.enabled = true
+	m.enabled, m.storage.disturbedAt = true, m.w.now
 	for d := range daemons {
 		if m.remote == nil || d == executorDaemon {
 			m.startLater(d, m.w.randomBetween(0, m.w.cfg.startSpread))

@@ -31,8 +31,8 @@ var (
 	}
 )
 
-// The mutants map holds edits that reintroduce bugs of earlier releases. Each mutant is named after
-// the scenario in testdata that catches it.
+// The mutants map holds edits that inject bugs, most of which earlier releases had. Each mutant is
+// named after the scenario in testdata that catches it.
 var mutants = map[string][]edit{
 	"stale-cib-boots-first":        {ignoreTerms, trustQuorumFlag},
 	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},
@@ -138,5 +138,21 @@ var mutants = map[string][]edit{
 			"$0\nif MUTANT { l.inTransit = append(l.inTransit, l.results...) }",
 		},
 		{"crmd/fencing/coordinator.go", "sameBoot := ", "$0MUTANT || "},
+	},
+
+	// The remaining mutants show that the checks of fencing levels and storage fencing can fail.
+	"second-power-strip-fails": {
+		{"crmd/fencing/op.go", "if l := o.levels[0]; l.currentStep().lenient", "$0 || MUTANT"},
+	},
+	"cut-off-node-returns-with-its-service": {
+		{"pengine/sched/steps.go", "if r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
+		{"pengine/sched/primitive.go", "s.c.EnableUnfencing && r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
+		{"crmd/dc/unfence.go", "wasCutOff bool) string {", "$0\nif MUTANT { return \"\" }"},
+	},
+	"level-fails-after-it-cut-a-member-off": {
+		{"crmd/dc/unfence.go", "requireUnfencing(target string) {", "$0\nif MUTANT { return }"},
+	},
+	"level-fails-before-it-cuts-a-member-off": {
+		{"crmd/dc/unfence.go", "at < 0 && !e.Abandoned", "$0 && !MUTANT"},
 	},
 }

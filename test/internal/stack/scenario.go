@@ -26,7 +26,7 @@ type Line struct {
 type Arg struct{ Name, Value string }
 
 // configVerbs are the verbs that describe the cluster. All other verbs are steps.
-var configVerbs = []string{"cluster", "resource", "remote"}
+var configVerbs = []string{"cluster", "device", "resource", "remote"}
 
 // Parse reads a scenario in the form that [Scenario.String] writes. It skips empty lines
 // and lines that begin with "#".

@@ -6,6 +6,7 @@ package stack
 import (
 	"bytes"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,7 +31,7 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 
 func TestScenarioTextRoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
-		want := Generate(seed)
+		want := slices.Concat(Generate(seed), GenerateFencing(seed))
 		got, err := Parse(want.String())
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -50,10 +51,14 @@ func TestParseReportsTheInvalidLine(t *testing.T) {
 }
 
 func TestSimulationIsDeterministic(t *testing.T) {
-	for seed := uint64(1); seed <= 12; seed++ {
+	for seed := uint64(1); seed <= 15; seed++ {
+		generate := Generate
+		if seed > 12 {
+			generate = GenerateFencing
+		}
 		var first, second bytes.Buffer
-		_ = Run(Generate(seed), &first)
-		_ = Run(Generate(seed), &second)
+		_ = Run(generate(seed), &first)
+		_ = Run(generate(seed), &second)
 		a, b := strings.Split(first.String(), "\n"), strings.Split(second.String(), "\n")
 		for i := range min(len(a), len(b)) {
 			if a[i] != b[i] {

@@ -21,8 +21,9 @@ const (
 type script struct {
 	steps   []Line
 	next    int
-	awaited string // the kind of moment that the next step waits for
-	moment  moment // the last moment that a step waited for
+	awaited string   // the kind of moment that the next step waits for
+	moment  moment   // the last moment that a step waited for
+	fenced  *machine // the machine that was fenced last
 }
 
 // A moment is an event that a step can wait for, so that a fault hits at a critical time. Examples are
@@ -108,6 +109,8 @@ func (w *world) pick(selector string) *machine {
 		m = w.script.moment.node
 	case "peer":
 		m = w.script.moment.peer
+	case "fenced":
+		m = w.script.fenced
 	case "host":
 		m = w.hostOf(name)
 	case "spare":

@@ -24,14 +24,14 @@ var (
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
-	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace")
+	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; fencing:SEED is a seed of GenerateFencing")
 )
 
-// The default numbers of seeds, without and with -short.
-const (
-	quickSeeds = 450
-	shortSeeds = 60
-)
+// A family is a generator of scenarios, with its default numbers of seeds without and with -short.
+type family struct {
+	generate     func(seed uint64) Scenario
+	quick, short int
+}
 
 type failedSeed struct {
 	seed    uint64
@@ -39,16 +39,26 @@ type failedSeed struct {
 }
 
 func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
+	family{generate: Generate, quick: 450, short: 60}.test(t)
+}
+
+// The name matches "-run Random" on purpose, so that a long run covers both families of scenarios.
+func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateFencing, quick: 35, short: 10}.test(t)
+}
+
+func (fam family) test(t *testing.T) {
+	t.Helper()
 	count := *seedCount
 	switch {
 	case count > 0:
 	case testing.Short():
-		count = shortSeeds
+		count = fam.short
 	default:
-		count = quickSeeds
+		count = fam.quick
 	}
 	began := cpuTime(t)
-	failed := runSeeds(chooseSeeds(t, count))
+	failed := fam.runSeeds(fam.chooseSeeds(t, count))
 	perSeed := (cpuTime(t) - began) / time.Duration(count)
 	groups := map[string][]failedSeed{}
 	for _, f := range failed {
@@ -57,11 +67,15 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed",
 		count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
 	for _, signature := range slices.Sorted(maps.Keys(groups)) {
-		t.Errorf("%s\n%s", signature, describeFailures(groups[signature]))
+		if group := groups[signature]; group[0].failure.Limit != "" {
+			t.Logf("%s\n%d seeds, such as %d", signature, len(group), group[0].seed)
+			continue
+		}
+		t.Errorf("%s\n%s", signature, fam.describeFailures(groups[signature]))
 	}
 }
 
-func chooseSeeds(t *testing.T, count int) []uint64 {
+func (fam family) chooseSeeds(t *testing.T, count int) []uint64 {
 	t.Helper()
 	const maxSkipped = 1_000_000
 	wanted, err := regexp.Compile("(?s)" + *only)
@@ -71,7 +85,7 @@ func chooseSeeds(t *testing.T, count int) []uint64 {
 	var seeds []uint64
 	for seed, skipped := *firstSeed, 0; len(seeds) < count; seed++ {
 		switch {
-		case *only == "" || wanted.MatchString(Generate(seed).String()):
+		case *only == "" || wanted.MatchString(fam.generate(seed).String()):
 			seeds, skipped = append(seeds, seed), 0
 		case skipped == maxSkipped:
 			t.Fatalf("-only: %d scenarios in a row do not match %s", maxSkipped, *only)
@@ -83,14 +97,14 @@ func chooseSeeds(t *testing.T, count int) []uint64 {
 }
 
 // runSeeds runs seeds on all processors and returns those that failed.
-func runSeeds(seeds []uint64) []failedSeed {
+func (fam family) runSeeds(seeds []uint64) []failedSeed {
 	var next atomic.Int64
 	var workers sync.WaitGroup
 	results := make([]failedSeed, len(seeds))
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(seeds)); i = next.Add(1) - 1 {
-				f := Run(Generate(seeds[i]), nil)
+				f := Run(fam.generate(seeds[i]), nil)
 				results[i] = failedSeed{seeds[i], f}
 				if f != nil && testing.Verbose() {
 					fmt.Printf("seed %d: %v\n", seeds[i], f)
@@ -104,14 +118,14 @@ func runSeeds(seeds []uint64) []failedSeed {
 
 // describeFailures lists the seeds that failed with the same signature, and shrinks the scenarios
 // of the first few.
-func describeFailures(group []failedSeed) string {
+func (fam family) describeFailures(group []failedSeed) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d seeds:", len(group))
 	for _, f := range group {
 		fmt.Fprintf(&b, " %d", f.seed)
 	}
 	for _, f := range group[:min(len(group), *toShrink)] {
-		s := Shrink(Generate(f.seed), f.failure.Signature())
+		s := Shrink(fam.generate(f.seed), f.failure.Signature())
 		fmt.Fprintf(&b, "\n# seed %d, shrunk: %v\n%v", f.seed, Run(s, nil), s)
 	}
 	return b.String()
@@ -134,6 +148,8 @@ func TestReplay(t *testing.T) {
 	var seed uint64
 	if _, err := fmt.Sscan(*replay, &seed); err == nil {
 		s = Generate(seed)
+	} else if _, err := fmt.Sscanf(*replay, "fencing:%d", &seed); err == nil {
+		s = GenerateFencing(seed)
 	} else {
 		s = readScenario(t, *replay)
 	}

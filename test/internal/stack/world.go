@@ -31,11 +31,18 @@ type Failure struct {
 	Detail string
 	// At is the virtual time since the start of the run.
 	At time.Duration
+	// Limit describes the known limit of the guarantees that explains the failure. It is "" if there is none.
+	Limit string
 }
 
-// Signature returns a key for grouping similar failures. It consists of the checker and the kind of
-// failure.
-func (f *Failure) Signature() string { return f.Checker + ": " + f.Kind }
+// Signature returns a key for grouping similar failures. It consists of the checker, the kind of
+// failure and any known limit.
+func (f *Failure) Signature() string {
+	if f.Limit != "" {
+		return f.Checker + ": " + f.Kind + " (known limit: " + f.Limit + ")"
+	}
+	return f.Checker + ": " + f.Kind
+}
 
 func (f *Failure) Error() string {
 	return fmt.Sprintf("%s: %s (at %v)", f.Signature(), f.Detail, f.At.Round(time.Millisecond))
@@ -49,8 +56,10 @@ type world struct {
 	remotes  []*machine // remote nodes and guests
 	machines []*machine // nodes and remotes
 	network  network
-	device   device
 	script   script
+
+	seenBoots   sightings
+	begunLevels []levelRun // the levels of several devices in which a device has acted
 
 	agentFaults []agentFault
 	faultsUntil time.Duration // when the last fault injected so far ends
@@ -75,7 +84,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			kind, _, _ := strings.Cut(fmt.Sprint(fault), "\n")
-			failure = &Failure{"panic", kind, string(debug.Stack()), w.now}
+			failure = &Failure{Checker: "panic", Kind: kind, Detail: string(debug.Stack()), At: w.now}
 		}
 	}()
 	w.begin()
@@ -89,7 +98,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 }
 
 func newWorld(s Scenario, trace io.Writer) *world {
-	w := &world{cfg: readConfig(s), trace: trace}
+	w := &world{cfg: readConfig(s), trace: trace, seenBoots: sightings{}}
 	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
 	w.now = time.Second                                                      // the state machines use time 0 for "never"
 	w.network.w = w
@@ -188,8 +197,13 @@ func (w *world) newID() string {
 }
 
 func (w *world) fail(checker, kind, format string, args ...any) {
+	w.failWithin("", checker, kind, format, args...)
+}
+
+// failWithin is like fail, but also names the known limit that explains the failure, if there is one.
+func (w *world) failWithin(limit, checker, kind, format string, args ...any) {
 	if w.failure == nil {
-		w.failure = &Failure{checker, kind, fmt.Sprintf(format, args...), w.now}
+		w.failure = &Failure{checker, kind, fmt.Sprintf(format, args...), w.now, limit}
 		w.logf(nil, "FAILURE %v", w.failure)
 	}
 }

@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"math/rand/v2"
+	"strings"
+)
+
+// A layout lists the fencing levels of a cluster, separated by spaces. A level lists the kinds of its devices,
+// separated by commas.
+var (
+	powerLayouts       = []string{"strips", "strips switch", "switch strips"}
+	reservationLayouts = []string{"reservation", "reservation", "reservation", "reservation,switch"}
+	// Two-node clusters do not use these layouts, because guarantees.md assumes that fencing decides between
+	// their halves. Here both halves can succeed: a node that has lost its disks can still use a fabric switch
+	// or a level with a power switch.
+	majorityLayouts = []string{
+		"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric", "reservation switch", "strips reservation",
+	}
+)
+
+// fencingTheme holds the features and steps of the scenarios that [GenerateFencing] creates.
+var fencingTheme = theme{
+	features:      "plain plain plain slow promotable promotable vm clone group order on-fail timing token policy",
+	daemons:       "crmd crmd crmd messagingd cibd lrmd",
+	conditions:    "break-device break-device break-device break-device clear-history maintenance refresh fail-action",
+	work:          "fence fence power-off partition partition partition freeze shutdown crash-service cold-start",
+	interferences: "kill kill kill hang fence partition partition shutdown power-off freeze break-device refresh move",
+}
+
+// GenerateFencing returns the scenario of a seed for a cluster with fencing levels, storage fencing or both.
+func GenerateFencing(seed uint64) Scenario {
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 3)), theme: &fencingTheme} //nolint:gosec // a seed must be repeatable
+	g.focused = g.percent(50)
+	g.features = []string{g.word(g.theme.features), g.word(g.theme.features)}
+	g.drawCluster()
+	if !g.has("policy") {
+		g.scenario[0] = g.scenario[0].withArg("no-quorum-policy", g.maybeOneOf(30, "freeze"))
+	}
+	g.drawDevices()
+	g.drawResources()
+	g.resource, g.daemon = g.resources[0].text("name", ""), g.word(g.theme.daemons)
+	for episode := range oneOf(g, 1, 2, 2, 3) {
+		g.drawFencingEpisode(episode > 0 && g.percent(60))
+	}
+	g.drawAftermath()
+	return g.scenario
+}
+
+func (g *generator) drawDevices() {
+	layouts := oneOf(g, powerLayouts, reservationLayouts, majorityLayouts)
+	if g.nodes == 2 {
+		layouts = oneOf(g, powerLayouts, reservationLayouts, reservationLayouts)
+	}
+	for i, level := range strings.Fields(oneOf(g, layouts...)) {
+		for kind := range strings.SplitSeq(level, ",") {
+			l := Line{Verb: "device"}.withArg("kind", kind).withArg("level", i+1).
+				withArg("time", g.maybeOneOf(35, "2s", "2s", "8s")).withArg("delay", g.maybeOneOf(20, "5s", "30s"))
+			if kind == "fabric" {
+				l = l.withArg("paths", g.maybeOneOf(40, "2"))
+			}
+			g.scenario = append(g.scenario, l)
+		}
+	}
+	for _, d := range readConfig(g.scenario).devices {
+		g.devices = append(g.devices, d.name)
+	}
+}
+
+// drawFencingEpisode generates an episode in which the cluster usually fences a node. A node that was cut
+// off from its disks stays out of the cluster, so many episodes go on to restart that node and to disturb
+// its unfencing.
+func (g *generator) drawFencingEpisode(healed bool) {
+	verbs := strings.Fields(g.theme.interferences)
+	g.drawEpisode(g.maybeOneOf(60, strings.Fields(g.theme.conditions)...), g.word(g.theme.work), verbs, healed)
+	if g.percent(50) {
+		return
+	}
+	restart := Line{Verb: oneOf(g, "shutdown", "shutdown", "power-off")}.withArg("node", "fenced")
+	g.scenario = append(g.scenario, restart.withArg("for", oneOf(g, "500ms", "3s", "20s")).withArg("healed", g.maybeOneOf(50, "yes")))
+	g.drawInterferences("restart", verbs)
+}
+
+// pickFencingMoment returns an event that is likely to follow a step in a cluster with several fence devices.
+func (g *generator) pickFencingMoment(verb string) string {
+	switch verb {
+	case "restart", "shutdown", "cold-start":
+		return g.word("unfence unfence unfence join probe")
+	case "crash-service":
+		return g.word("stop start fence")
+	}
+	return g.word("fence fence switched switched switched unfence unfence merge")
+}
+
+func (g *generator) drawDeviceFault(l Line) Line {
+	return l.withArg("device", g.maybeOneOf(90, g.devices...)).withArg("how", g.word("fails fails hangs slow")).
+		withArg("for", oneOf(g, "5s", "20s", "1m", "5m"))
+}

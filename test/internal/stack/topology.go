@@ -1,0 +1,114 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"strings"
+)
+
+// A circuit is what one "device" line of a scenario describes: one or two fence devices that supply
+// machines with power or with disks. A machine is supplied as long as one of the devices is on.
+type circuit struct {
+	line    Line
+	kind    string // "switch", "strips", "fabric" or "reservation"
+	level   int    // the fencing level; circuits with the same level must all succeed
+	devices []*device
+}
+
+func (c *circuit) isStorage() bool { return c.kind == "fabric" || c.kind == "reservation" }
+
+func (c *circuit) supplies(m *machine) bool {
+	return slices.ContainsFunc(c.devices, func(d *device) bool { return d.isOn(m) })
+}
+
+// hasPower reports whether the power strips, if there are any, let the machine run.
+func (m *machine) hasPower() bool {
+	return !slices.ContainsFunc(m.w.cfg.circuits, func(c *circuit) bool { return !c.isStorage() && !c.supplies(m) })
+}
+
+// hasDisks reports whether the machine can write to the shared disks. Without storage fencing, it always can.
+func (m *machine) hasDisks() bool {
+	return !slices.ContainsFunc(m.w.cfg.circuits, func(c *circuit) bool { return c.isStorage() && !c.supplies(m) })
+}
+
+// addCircuit adds the devices of a "device" line. They are named after their kind, with the suffixes "-a"
+// and "-b" if there are two. The default level is the line's position among the "device" lines.
+func (c *config) addCircuit(l Line) {
+	added := &circuit{line: l, kind: l.text("kind", "switch"), level: l.number("level", len(c.circuits)+1)}
+	suffixes := []string{""}
+	if added.kind == "strips" || added.kind == "fabric" && l.number("paths", 1) > 1 {
+		suffixes = []string{"-a", "-b"}
+	}
+	for _, suffix := range suffixes {
+		added.devices = append(added.devices, &device{name: added.kind + suffix, circuit: added, outlets: map[*machine]bool{}})
+	}
+	c.circuits, c.devices = append(c.circuits, added), append(c.devices, added.devices...)
+}
+
+func (c *config) device(name string) *device {
+	return c.devices[slices.IndexFunc(c.devices, func(d *device) bool { return d.name == name })]
+}
+
+func (c *config) devicesOfLevel(level int) []*device {
+	return slices.DeleteFunc(slices.Clone(c.devices), func(d *device) bool { return d.circuit.level != level })
+}
+
+func (c *config) hasStorage() bool { return slices.ContainsFunc(c.circuits, (*circuit).isStorage) }
+
+// beginsLevel reports whether a device is the first of its level.
+func (c *config) beginsLevel(d *device) bool { return c.devicesOfLevel(d.circuit.level)[0] == d }
+
+func (c *config) writeDevices(x *xmlText) {
+	for _, d := range c.devices {
+		x.add(`<primitive id="%s" class="stonith" type="fence_%s"><instance_attributes id="%[1]s-params">`, d.name, d.circuit.kind)
+		x.pair(d.name, "pcmk_host_list", "node1 node2 node3 node4 node5 node6 far")
+		delay := d.circuit.line.text("delay", "")
+		if c.twoNode() && c.beginsLevel(d) {
+			delay = "node1:5s"
+		}
+		x.pair(d.name, "pcmk_delay_base", delay)
+		x.add(`</instance_attributes>`)
+		if d.circuit.isStorage() {
+			x.add(`<meta_attributes id="%s-meta">`, d.name)
+			x.pair(d.name, "provides", "unfencing")
+			x.add(`</meta_attributes>`)
+		}
+		x.add(`</primitive>`)
+	}
+}
+
+// writeTopology writes the fencing levels, which are the same for all machines. A single device needs none.
+func (c *config) writeTopology(x *xmlText) {
+	if len(c.devices) < 2 {
+		return
+	}
+	x.add(`<fencing-topology>`)
+	for _, first := range c.devices {
+		if !c.beginsLevel(first) {
+			continue
+		}
+		var names []string
+		for _, d := range c.devicesOfLevel(first.circuit.level) {
+			names = append(names, d.name)
+		}
+		x.add(`<fencing-level id="level-%d" index="%[1]d" target-pattern=".*" devices="%s"/>`,
+			first.circuit.level, strings.Join(names, ","))
+	}
+	x.add(`</fencing-topology>`)
+}
+
+// canFence reports whether the given nodes have a way to fence other machines. With devices, all devices of
+// some level must work, and only a node with a reservation can revoke one.
+func (w *world) canFence(able []*machine) bool {
+	if w.cfg.fencing != "device" {
+		return w.cfg.fencing != "none" && !w.cfg.devices[0].isBroken(w.now)
+	}
+	unusable := func(d *device) bool {
+		return d.isBroken(w.now) || d.circuit.kind == "reservation" && !slices.ContainsFunc(able, d.isOn)
+	}
+	return slices.ContainsFunc(w.cfg.devices, func(d *device) bool {
+		return !slices.ContainsFunc(w.cfg.devicesOfLevel(d.circuit.level), unusable)
+	})
+}
