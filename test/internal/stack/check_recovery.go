@@ -178,7 +178,6 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		w.recovery.settled = false
 		return true
 	}
-	canFence := w.canFence(able)
 	for _, m := range w.machines {
 		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
 		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
@@ -190,7 +189,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
-		case !canFence, w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
+		case !w.canFence(able, m), w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
 			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able):
 			w.recovery.settled = false
 			return true

@@ -44,7 +44,7 @@ func (w *world) onUnfenced(m *machine, hadDisks bool) {
 		return
 	}
 	w.noteNewWork()
-	m.limits.cutOffBy, m.limits.forgotten = nil, false
+	m.limits.cutOff = cutOffRecord{}
 	for _, s := range m.sortedServices() {
 		if !s.active() {
 			continue

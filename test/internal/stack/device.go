@@ -160,8 +160,11 @@ func (c *controller) completeFenceAgent(run agentStart) error {
 	}
 	// Only a power switch that forms a whole level ends the operation at once and proves that the machine is down.
 	conclusive := alone && d.circuit.kind == "switch" && run.fault != "lies" && !w.isFencingInconclusive(run)
+	// With storage fencing, the cluster ignores a success if the DC may have been outside the quorum since the order.
+	// A target that has returned in the meantime may be that DC.
+	conclusive = conclusive && (!w.cfg.hasStorage() || m.limits.splitEndedAt < run.at)
 	if d.circuit.isStorage() && m.hasDisks() {
-		m.limits.cutOffBy = c
+		m.limits.cutOff = cutOffRecord{by: c, orderedAt: run.at}
 	}
 	if w.switchOff(run) {
 		w.script.fenced = m

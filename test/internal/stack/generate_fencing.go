@@ -35,6 +35,11 @@ func GenerateFencing(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 3)), theme: &fencingTheme} //nolint:gosec // a seed must be repeatable
 	g.focused = g.percent(50)
 	g.features = []string{g.word(g.theme.features), g.word(g.theme.features)}
+	if g.has("vm") {
+		// guarantees.md lists "Unrecorded migrations" as a known limit, and a source without its cibd cannot record one.
+		g.theme = new(fencingTheme)
+		g.theme.daemons = strings.Replace(g.theme.daemons, "cibd", "lrmd", 1)
+	}
 	g.drawCluster()
 	if !g.has("policy") {
 		g.scenario[0] = g.scenario[0].withArg("no-quorum-policy", g.maybeOneOf(30, "freeze"))

@@ -6,6 +6,10 @@ package stack
 import (
 	"slices"
 	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
 )
 
 // Some known limits of docs/operations/guarantees.md depend on the outcome of a race, so a generator cannot avoid them
@@ -15,13 +19,44 @@ import (
 const (
 	limitRestartAfterSplit = "a node that returns from a split can be unfenced although no device acted"
 	limitForgottenCutOff   = "with two_node, a node can count as unfenced if its peer's crmd restarted during the split"
+	limitCutOffDC          = "a node may not be unfenced if it returns and becomes the DC before its fencing has reached the CIB"
 )
 
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
 type limitStatus struct {
 	splitEndedAt time.Duration // when the node last returned to a ring from the smaller side of a split
-	cutOffBy     *controller   // the controller that cut the node off, until the two nodes are in one ring again
-	forgotten    bool          // that controller ended before then, and the node has not been unfenced since
+	cutOff       cutOffRecord  // zero unless the node was cut off and has not been unfenced since
+}
+
+// A cutOffRecord describes what the cluster knows about the loss of a node's disks.
+type cutOffRecord struct {
+	by        *controller   // the controller that ran the device, until the two nodes are in one ring again
+	orderedAt time.Duration // when the fence agent started
+	recorded  bool          // the CIB of some node has shown the node as cut off
+	limit     string        // the known limit that keeps the cluster from unfencing the node, or ""
+}
+
+// noteCutOffDCs records which nodes have returned and become the DC before a CIB showed them as cut off.
+func (w *world) noteCutOffDCs() {
+	for _, m := range w.nodes {
+		st := &m.limits.cutOff
+		if st.orderedAt == 0 || st.recorded || m.hasDisks() {
+			continue
+		}
+		st.recorded = slices.ContainsFunc(w.nodes, func(o *machine) bool {
+			return o.procs[cibDaemon].alive() && showsCutOff(o.cib.core.Root(), m)
+		})
+		switch {
+		case st.recorded && st.limit == limitCutOffDC:
+			st.limit = ""
+		case !st.recorded && m.limits.splitEndedAt > st.orderedAt && w.dc() == m:
+			st.limit = limitCutOffDC
+		}
+	}
+}
+
+func showsCutOff(root *etree.Element, m *machine) bool {
+	return document.Get(document.ChildWith(document.Section(root, "status"), "node_state", "uname", m.name), "cut_off") == "true"
 }
 
 // noteReturns records which nodes return from a split when rings merge.
@@ -35,9 +70,10 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 		if !w.isMajority(len(companions)) {
 			st.splitEndedAt = w.now
 		}
-		if st.cutOffBy != nil && w.cfg.twoNode() {
-			st.forgotten, st.cutOffBy = !st.cutOffBy.alive(), nil
+		if by := st.cutOff.by; by != nil && !by.alive() && w.cfg.twoNode() {
+			st.cutOff.limit = limitForgottenCutOff
 		}
+		st.cutOff.by = nil
 	}
 }
 
@@ -52,10 +88,10 @@ func (m *machine) limitOfRestart(startedAt time.Duration) string {
 
 // limitOfMissingDisks returns the known limit that explains why a member has no disks, or "".
 func (m *machine) limitOfMissingDisks() string {
-	if m.limits.forgotten && !m.hasDisks() {
-		return limitForgottenCutOff
+	if m.hasDisks() {
+		return ""
 	}
-	return ""
+	return m.limits.cutOff.limit
 }
 
 // limitOfRecovery returns the known limit that explains why a resource is not recovered, or "". The cluster

@@ -99,14 +99,15 @@ func (c *config) writeTopology(x *xmlText) {
 	x.add(`</fencing-topology>`)
 }
 
-// canFence reports whether the given nodes have a way to fence other machines. With devices, all devices of
-// some level must work, and only a node with a reservation can revoke one.
-func (w *world) canFence(able []*machine) bool {
+// canFence reports whether the given nodes have a way to fence the target. With devices, all devices of
+// some level must work, and only another node with a reservation can revoke one.
+func (w *world) canFence(able []*machine, target *machine) bool {
 	if w.cfg.fencing != "device" {
 		return w.cfg.fencing != "none" && !w.cfg.devices[0].isBroken(w.now)
 	}
 	unusable := func(d *device) bool {
-		return d.isBroken(w.now) || d.circuit.kind == "reservation" && !slices.ContainsFunc(able, d.isOn)
+		canRevoke := func(m *machine) bool { return m != target && d.isOn(m) }
+		return d.isBroken(w.now) || d.circuit.kind == "reservation" && !slices.ContainsFunc(able, canRevoke)
 	}
 	return slices.ContainsFunc(w.cfg.devices, func(d *device) bool {
 		return !slices.ContainsFunc(w.cfg.devicesOfLevel(d.circuit.level), unusable)

@@ -143,6 +143,7 @@ const tickInterval = time.Second
 
 func (w *world) tick() {
 	w.updateFencingStatus()
+	w.noteCutOffDCs()
 	owed := w.checkRecovery()
 	if w.script.done() && w.now > w.faultsUntil {
 		switch {
