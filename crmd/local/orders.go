@@ -94,7 +94,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 		return
 	}
 	why := ""
-	disowned := m.unconfigured(list)
+	disowned := slices.DeleteFunc(m.unconfigured(list), m.keepsGuestKnown)
 	m.listActive(disowned...)
 	if !f.FailuresOnly {
 		m.probeUnmanagedContainers(list)
@@ -146,17 +146,17 @@ func (l *Node) OnFail(f *wire.Fail) {
 // The result is false after a failed stop, because deleting that failure is the way to confirm that rsc is down.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
-	if r == nil || document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
+	if r != nil && document.Get(r.Last(), "operation") == "stop" && r.Active() && !history.IsPending(r.Last()) {
 		return false
 	}
 	isPart := func(guest string) bool {
-		conn := l.history.Resource(guest)
-		return conn != nil && conn.Container() != "" && (rsc == guest || rsc == conn.Container()) && l.Runs(guest)
+		container := l.containerOf(guest)
+		return container != "" && (rsc == guest && r != nil || rsc == container) && l.Runs(guest)
 	}
 	if !slices.ContainsFunc(l.Remotes(), isPart) {
 		return false
 	}
-	if r.Agent.IsConnection() {
+	if r != nil && r.Agent.IsConnection() {
 		return true
 	}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
@@ -165,6 +165,15 @@ func (l *machine) keepsGuestKnown(rsc string) bool {
 	}
 	found := c.FindResource(rsc, status.MatchExact)
 	return found != nil && found.Is(status.Removed)
+}
+
+// containerOf returns the container of a guest node, or "" for any other node. The guest's node_state outlasts the
+// history of its connection, but older releases do not record the container there.
+func (l *machine) containerOf(guest string) string {
+	if conn := l.history.Resource(guest); conn != nil && conn.Container() != "" {
+		return conn.Container()
+	}
+	return document.Get(l.NodeState(guest), status.ContainerAttr)
 }
 
 func (l *machine) forgetFailure(rsc string, then func(cib.Version, error)) {

@@ -50,6 +50,7 @@ var errNotConnected = errors.New("the remote node is not connected")
 type remote struct {
 	*machine
 	guest      bool
+	container  string         // see [status.ContainerAttr]
 	address    string         // where the connection leads; see [status.ConnectionAddress]
 	releasedBy string         // see [status.ReleasedByAttr]
 	shutsDown  bool           // the remote daemon has asked to shut down
@@ -75,8 +76,8 @@ func (l *Node) ensureAttached(name string) *remote {
 }
 
 func (l *Node) attach(name string, params map[string]string) *remote {
-	r := &remote{machine: newMachine(l.Cluster, name, name), guest: params["CRM_meta_container"] != ""}
-	r.address = status.ConnectionAddress(name, params)
+	r := &remote{machine: newMachine(l.Cluster, name, name), container: params["CRM_meta_container"]}
+	r.guest, r.address = r.container != "", status.ConnectionAddress(name, params)
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
 	r.mayWriteHistory = func() bool { return r.live }
 	r.afterRecord = l.continueSelfStop

@@ -34,7 +34,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	}
 	whole := true
 	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
-		status.KindAttr, kind, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
+		status.KindAttr, kind, status.ContainerAttr, r.container, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
 	l.addLostAttrs(r, state)
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {

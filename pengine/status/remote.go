@@ -21,6 +21,9 @@ const UnprobedAttr = "unprobed"
 // "container" for a guest node, like the node attribute #kind.
 const KindAttr = "kind"
 
+// ContainerAttr is an attribute of a guest node's node_state. It names the container that the node's history describes.
+const ContainerAttr = "container"
+
 // unpackRecordedRemotes creates the remote nodes that the status section still tracks, even if the
 // configuration no longer mentions them. Deleting a node from the configuration does not stop its
 // resources, so the node has to stay known until it was emptied or fenced and its connection is forgotten.
@@ -34,6 +37,23 @@ func (c *Cluster) unpackRecordedRemotes() {
 			c.createRemoteNode(name)
 		}
 	}
+}
+
+// unpackRecordedGuests creates the removed guest nodes that may still run resources, but whose connections have no
+// history left. A restart of a node's stack clears that history. Call it once the containers' histories are unpacked.
+// A guest whose container is neither configured nor in any history is down.
+func (c *Cluster) unpackRecordedGuests() {
+	for state := range document.Children(c.statusXML, "node_state") {
+		name, container := document.Get(state, "uname"), document.Get(state, ContainerAttr)
+		if container == "" || c.FindNode(name) != nil || c.FindResource(name, MatchExact) != nil {
+			continue
+		}
+		if mayHoldResources(state) && c.FindResource(container, MatchHistory) != nil {
+			c.createRemovedResource(document.New("lrm_resource", "id", name,
+				"class", "ocf", "provider", "pacemaker", "type", "remote", "container", container), nil)
+		}
+	}
+	c.linkRemovedGuests()
 }
 
 // unprobedOn returns the resources in a node's [UnprobedAttr] that still need a probe. It checks each

@@ -29,6 +29,7 @@ func (c *Cluster) unpackStatus() {
 	}
 	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(c.historyReady); pass++ {
 	}
+	c.unpackRecordedGuests()
 	c.markReconnecting()
 	// Unpack the remaining histories. The history of a disconnected remote node is needed to decide
 	// whether to fence the node, and to find its shutdown locks.
