@@ -292,6 +292,26 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 }
 
+// wasLostAfterMigration reports whether a resource's sorted history on an unclean node ends with a pending stop that
+// only cleans up after a successful migration. The stop and both halves of the migration must belong to one transition.
+// The stop has overwritten the entry of any start, so nothing else proves that the resource has not returned since.
+func (c *Cluster) wasLostAfterMigration(n *Node, ops []*etree.Element) bool {
+	if !n.Unclean || len(ops) == 0 {
+		return false
+	}
+	stop := ops[len(ops)-1]
+	if !isPendingEntry(stop) || document.Get(stop, "operation") != "stop" || !c.IsRunByQuorate() {
+		return false
+	}
+	id := document.ID(stop.Parent())
+	to := c.findUniqueOp(id, "migrate_to", n.Name, "", ExitOK)
+	if to == nil || !sameTransition(to, stop) {
+		return false
+	}
+	from := c.findUniqueOp(id, "migrate_from", document.Get(to, "migrate_target"), n.Name, ExitOK)
+	return from != nil && sameTransition(from, to)
+}
+
 // leaveSource updates the source node after both migrate_to and migrate_from have succeeded. The source
 // normally still needs a stop, but only as a cleanup. If the source has shut down, it is not fenced for
 // that stop. Its history of the resource is deleted instead. Otherwise, erasing the target's history
