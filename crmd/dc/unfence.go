@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
@@ -33,18 +34,38 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	case f.coordinator.TakesDown(a.OnNode), n != nil && f.Record(n).Is(nodes.Unconfirmed, nodes.CutOff):
 		return "the node is being fenced", false
 	}
-	if id := f.staleResource(a, n != nil && f.Record(n).AwaitsUnfencing); id != "" {
+	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing, f.unseenNode()
+	switch id := f.staleResource(a, wasCutOff || unseen != ""); {
+	case id == "":
+		return "", false
+	case wasCutOff || unseen == "":
 		return id + " is still active on " + a.OnNode + " and must not regain the disks; stop it there, or reboot the node", true
+	default:
+		return unseen + " has not joined and may have taken over " + id + "; if it is off, run stonith_admin --confirm " + unseen, true
 	}
-	return "", false
+}
+
+// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. Such a node may run
+// any resource. It may have taken the resource over from a node that was cut off, because a cold start also loses the
+// record of that fencing.
+func (f *fencer) unseenNode() string {
+	listed := document.Section(f.Root, "nodes")
+	for _, n := range f.Peers.All() {
+		isUnseen := !n.Online() && !f.HasHistory(n.UUID()) && !f.Record(n).ExpectedDown()
+		if isUnseen && f.Options.Bool("startup-fencing") && document.ChildWith(listed, "node", "id", n.UUID()) != nil {
+			return n.Name
+		}
+	}
+	return ""
 }
 
 // staleResource returns the ID of a resource that makes an unfencing action unsafe, or "" if there
 // is none. Such a resource is still active on the target. Unfencing would reconnect it to disks
 // that another node may have used in the meantime. The scheduler stops the resource first, unless
 // the resource is unmanaged. A resource whose history was erased counts as active until it is probed.
-func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
-	if !wasCutOff && !f.Runs(a.OnNodeUUID) {
+// Unless the target may have been cut off, only a resource that is also active on another node counts.
+func (f *fencer) staleResource(a *graph.Action, mayBeCutOff bool) string {
+	if !mayBeCutOff && !f.Runs(a.OnNodeUUID) {
 		return ""
 	}
 	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
@@ -55,8 +76,13 @@ func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
 	for todo := slices.Clone(c.Resources); len(todo) > 0; todo = todo[1:] {
 		r := todo[0]
 		todo = append(todo, r.Children...)
-		active := slices.Contains(r.ActiveOn, n) || n != nil && slices.Contains(n.Unprobed, r.PrintableID())
-		if r.Variant == status.Primitive && r.Is(status.NeedsUnfencing) && active && (wasCutOff || len(r.ActiveOn) > 1) {
+		isActiveOn := func(o *status.Node) bool {
+			return slices.Contains(r.ActiveOn, o) || o != nil && slices.Contains(o.Unprobed, r.PrintableID())
+		}
+		if r.Variant != status.Primitive || !r.Is(status.NeedsUnfencing) || !isActiveOn(n) {
+			continue
+		}
+		if mayBeCutOff || slices.ContainsFunc(c.Nodes, func(o *status.Node) bool { return o != n && isActiveOn(o) }) {
 			return r.ID
 		}
 	}

@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+)
+
+// coldStartWithoutNode2 stops all stacks in maintenance mode, and starts all but node2's with an empty status section.
+func (c *cluster) coldStartWithoutNode2() {
+	c.setClusterOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	for _, n := range c.nodes {
+		c.killCRM(n.i, time.Hour)
+	}
+	c.heal()
+	c.runFor(time.Second)
+	for _, n := range c.nodes {
+		n.table = attrs.Table{}
+		if _, err := n.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")}); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	c.fenceRuns = nil
+	c.restartStack(0)
+	c.restartStack(2)
+	c.runFor(time.Minute)
+}
+
+// A cold start loses the record that node3 was cut off. The node that has taken over its service starts last.
+func TestStaleServiceStaysCutOffAfterAColdStart(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	stale := c.nodes[2]
+	c.prefer(stale)
+	c.killCRM(stale.i, time.Hour)
+	c.runFor(time.Minute)
+	c.wantFencings(stale.name, 1)
+	c.prefer(c.nodes[1])
+	c.coldStartWithoutNode2()
+	c.wantRuns(stale, "")
+	stale.wantRefusal("node2 has not joined")
+	c.restartStack(1)
+	c.runFor(time.Minute)
+	c.wantRuns(stale, "")
+}
+
+func TestNodeWithAServiceIsUnfencedOnceAllNodesHaveJoined(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	n := c.nodes[2]
+	c.prefer(n)
+	c.coldStartWithoutNode2()
+	c.restartStack(1)
+	c.runFor(time.Minute)
+	c.wantRuns(n, "fence on by itself")
+}
+
+func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	n := c.nodes[2]
+	c.prefer(n)
+	c.configure("resources", `<resources><primitive id="r0"><meta_attributes id="m">
+<nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive></resources>`)
+	c.configure("resources", deviceParameter("pcmk_delay_base", "5s"))
+	c.coldStartWithoutNode2()
+	c.setClusterOption("maintenance-mode", "false")
+	c.runFor(time.Minute)
+	c.wantFencings("node2", 1)
+	c.wantRuns(n, "fence on by itself")
+}
