@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -36,6 +37,7 @@ type watchdog struct {
 	timerSet  bool          // timerWatchdog is set
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
+	promised  time.Duration // the armed timeout that other nodes may rely on, or 0; it outlasts a disarming without quorum
 	fedAt     time.Duration // when the watchdog was last fed
 	triedFeed bool          // this controller has tried to feed the watchdog, which may have armed it even after an error
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
@@ -149,8 +151,14 @@ func (l *Node) watchdogTick() {
 	} else if timeout == 0 {
 		w.note = l.whyWatchdogUnsafe()
 	}
-	if w.armed > 0 && l.isReliedOn(byWatchdog) && (l.Quorum.Quorate || l.mayHoldResources()) {
-		timeout = w.armed // Keep the watchdog armed until this node's self-fencing record is retracted.
+	w.promised = cmp.Or(w.armed, w.promised)
+	if !l.isReliedOn(byWatchdog) {
+		w.promised = 0
+	}
+	// The timeout must not change until this node's self-fencing record is retracted. Only an idle node without quorum
+	// may disarm before then, so that an administrator can make it run alone. It arms again when quorum returns.
+	if w.promised > 0 && (timeout > 0 || l.Quorum.Quorate || w.armed > 0 && l.mayHoldResources()) {
+		timeout = w.promised
 	}
 	l.dropUnneededOrders()
 	if timeout > 0 || w.armed > 0 {
@@ -158,7 +166,7 @@ func (l *Node) watchdogTick() {
 	}
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
-	w.timerSet = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown
+	w.timerSet = timeout > 0 || w.armed > 0 || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
 	if w.timerSet {
 		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedInterval})
 	}
@@ -251,7 +259,7 @@ func (l *Node) Fed(ev step.Fed) {
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
-		w.armed, w.note = 0, ev.Err.Error()
+		w.armed, w.promised, w.note = 0, 0, ev.Err.Error()
 	}
 	if w.armed != wasArmed && !l.leaving {
 		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
@@ -290,7 +298,7 @@ func (l *Node) releaseWatchdog() bool {
 		return false
 	}
 	mayBeArmed := w.armed > 0 || w.triedFeed
-	w.armed = 0
+	w.armed, w.promised = 0, 0
 	w.note = "the cluster stack is stopped"
 	l.publishWatchdog()
 	return mayBeArmed

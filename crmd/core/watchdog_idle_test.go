@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// changeOptionWithoutNode2 returns two nodes with a quorum device. Node2 is idle and cut off, so it misses the change of
+// an option. If interrupted is true, node1 then loses the device's vote for long enough to stop its resources.
+func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool) *devicePair {
+	t.Helper()
+	c := newDevicePair(t, watchdogConfig())
+	for _, r := range all {
+		c.modify("constraints", `<rsc_location id="home-`+r+`" rsc="`+r+`" node="node1" score="1000"/>`)
+	}
+	c.runFor(10 * time.Second)
+	c.split(map[int]int{1: 1})
+	c.runFor(time.Minute)
+	c.nodes[0].changeOption(name, value)
+	c.runFor(10 * time.Second)
+	if interrupted {
+		c.winner = &simNode{}
+		c.membership()
+		c.runFor(3 * time.Second)
+		c.winner = c.nodes[0]
+		c.membership()
+	}
+	c.waitFor("start", 5*time.Minute, c.allRunning)
+	if c.runFor(10 * time.Second); c.resets > 0 {
+		c.fatalf("a node was reset")
+	}
+	return c
+}
+
+// Node2 waits only for the old timeout when it gets the vote. The simulation fails the test if a resource runs on both
+// nodes.
+func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
+	for _, timeout := range []string{"120s", "0"} {
+		for _, interrupted := range []bool{false, true} {
+			t.Run(fmt.Sprintf("timeout %s interrupted %t", timeout, interrupted), func(t *testing.T) {
+				c := changeOptionWithoutNode2(t, "stonith-watchdog-timeout", timeout, interrupted)
+				c.killMessaging(0, time.Hour)
+				c.winner = c.nodes[1]
+				c.membership()
+				c.waitFor("takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == "node2" })
+			})
+		}
+	}
+}
