@@ -51,3 +51,18 @@ func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 		}
 	}
 }
+
+// Both the peer and the quorum device are gone, and the administrator tells the remaining node to run alone.
+func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
+	c := newDevicePair(t, watchdogConfig())
+	c.crash(1)
+	c.runFor(time.Minute)
+	c.winner = &simNode{}
+	c.membership()
+	c.runFor(10 * time.Second)
+	c.nodes[0].changeOption("stonith-watchdog-timeout", "0")
+	c.nodes[0].changeOption("no-quorum-policy", "ignore")
+	if c.runFor(time.Minute); c.resets > 0 || !c.allRunning() {
+		c.fatalf("%d resets; all resources run: %t", c.resets, c.allRunning())
+	}
+}

@@ -135,7 +135,7 @@ func (l *Node) writeRecord(key recordKey, value string) {
 func (l *Node) whyNotProtected() string {
 	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {
-	case !l.Quorum.Quorate && l.wantedTimeout() > 0 && !l.watchdog.hasFailed():
+	case !l.Quorum.Quorate && (l.watchdog.armed > 0 || l.wantedTimeout() > 0 && !l.watchdog.hasFailed()):
 		return l.name + " uses watchdog fencing and has no quorum"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
