@@ -48,6 +48,7 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 	e = v.VetFencing(e) // The result may be stale if this node was away while the result was in transit.
 	e.Back = e.Back || v.IsHearsay(from, e)
 	orderedAt, ordered := v.Fences.OrderedAt(e.ID)
+	answeredAt := v.Fences.SwitchedOffAt(v.Now.Mono, e.ID)
 	// If this node is the target, it may have recorded the operation as failed while it was isolated. It must still
 	// react if the device then reports success.
 	overruled := strings.EqualFold(e.Target, v.Cfg.Name) && v.Fences.Overrules(e)
@@ -74,7 +75,7 @@ func (c *Core) onFenceEvent(from messaging.MemberID, e fencing.Event) {
 		rc = outcome.GenericError
 	}
 	v.Tell(alerts.FencingEvent(e.Target, text, int(rc)))
-	e = c.applyFencing(e, nodes.Mark{At: orderedAt, Set: ordered})
+	e = c.applyFencing(e, nodes.Mark{At: orderedAt, Set: ordered}, answeredAt)
 	if c.dc != nil {
 		c.dc.OnFenced(e)
 	}

@@ -32,8 +32,8 @@ func (c *Core) lossDetectionLimit() time.Duration {
 
 // applyFencing applies a fencing result to the target's lifecycle record. It returns the result, and sets its Back
 // field if the target has rebooted since the fencing. The "ordered" argument is the time at which the first fence
-// device was told to act.
-func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
+// device was told to act, and answeredAt is the time at which the last one reported that the target was off.
+func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time.Duration) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
 	if n == nil {
@@ -54,7 +54,7 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 		}
 	case e.Back || r.Outlived(e.BootID):
 		if ordered.Set {
-			r.FenceLate(c.newFencingReport(e), ordered.At, v.Now.Mono)
+			r.FenceLate(c.newFencingReport(e), ordered.At, answeredAt)
 		}
 		e.Back = !c.confirmLateFencing(n)
 	default:

@@ -202,6 +202,17 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
+// SwitchedOffAt returns when the devices of a pending fencing had all acted. Call it when the result arrives. The
+// answer is "now", unless the operation is a reboot that went on to switch several devices on again.
+func (l *Log) SwitchedOffAt(now time.Duration, op string) time.Duration {
+	for _, a := range l.attemptsOf(op) {
+		if a.Action == "on" {
+			return a.began
+		}
+	}
+	return now
+}
+
 // Lost fails the unanswered runs on a node whose controller has left.
 func (l *Log) Lost(node string) {
 	l.dropReports(node)

@@ -25,7 +25,7 @@ const lateAnswerLimit = 5 * time.Second
 type lateReport struct {
 	Report
 	orderedAt time.Duration // when the operation's first device was told to act
-	arrived   Mark          // not set if there is no such result
+	answered  Mark          // when its last device reported that the node was off; not set if there is no such result
 }
 
 // MayGetResources records that the DC has told the node to run a resource operation other than a probe.
@@ -51,8 +51,8 @@ func (r *Record) MayHaveMissedOrders(now time.Duration) { r.missedAt = now }
 
 // FenceLate records a successful fencing result that arrived after the node had rebooted. See
 // [Record.ConfirmLate].
-func (r *Record) FenceLate(report Report, orderedAt, now time.Duration) {
-	r.late = lateReport{Report: report, orderedAt: orderedAt, arrived: MarkAt(now)}
+func (r *Record) FenceLate(report Report, orderedAt, answeredAt time.Duration) {
+	r.late = lateReport{Report: report, orderedAt: orderedAt, answered: MarkAt(answeredAt)}
 }
 
 // Heard records that a message has arrived from the node's controller. The message proves that the node is alive,
@@ -61,7 +61,7 @@ func (r *Record) Heard() { r.late = lateReport{} }
 
 // HasLate reports whether there is a late fencing result for [Record.ConfirmLate] to
 // consider.
-func (r *Record) HasLate() bool { return r.late.arrived.Set }
+func (r *Record) HasLate() bool { return r.late.answered.Set }
 
 // ConfirmLate marks a lost node as fenced if a result from [Record.FenceLate] explains the loss. This requires that
 // the node was lost at about the time of that result. It also requires that the rebooted node has received no
@@ -71,11 +71,11 @@ func (r *Record) HasLate() bool { return r.late.arrived.Set }
 // after the node has joined, because until then the CIB holds the operation history from before the reboot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
-	if !late.arrived.Set || r.isPresent() {
+	if !late.answered.Set || r.isPresent() {
 		return false
 	}
 	r.late = lateReport{}
-	explained := late.arrived.At <= r.identity.leftAt+lateAnswerLimit && r.identity.leftAt < late.LeaveBy
+	explained := late.answered.At <= r.identity.leftAt+lateAnswerLimit && r.identity.leftAt < late.LeaveBy
 	joined := r.identity.joinedAt > late.orderedAt && r.identity.joinedAt > r.missedAt && r.identity.joinedAt > r.identity.enteredAt
 	if !r.Is(Lost) || !explained || !joined || !empty || max(r.usedAt, r.migrationAt) >= late.orderedAt {
 		return false
