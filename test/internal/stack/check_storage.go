@@ -30,7 +30,7 @@ type storageStatus struct {
 
 // onCutOff records that a machine has lost its disks.
 func (w *world) onCutOff(m *machine) {
-	m.storage.cutOffAt, m.storage.disturbedAt = w.now, w.now
+	m.storage.cutOffAt = w.now
 	w.noteFencingCause(m, "it was cut off from its disks")
 	for _, s := range m.services { // map order does not affect the result
 		s.spec.endedWithoutStop = true

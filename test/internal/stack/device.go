@@ -253,6 +253,7 @@ func (w *world) switchOff(run agentStart) bool {
 func (w *world) switchOutletOff(d *device, m *machine) bool {
 	d.outlets[m] = false
 	w.logf(m, "%s is off", d.name)
+	m.storage.disturbedAt = w.now
 	switch {
 	case d.circuit.supplies(m):
 		return false

@@ -5,11 +5,13 @@ package stack
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd"
 )
 
 // Some known limits of docs/operations/guarantees.md depend on the outcome of a race, so a generator cannot avoid them
@@ -17,7 +19,7 @@ import (
 
 // Each of these values of [Failure.Limit] stands for one entry under "Known limits".
 const (
-	limitRestartAfterSplit = "a node that returns from a split can be unfenced although no device acted"
+	limitRestartAfterSplit = "a node that returns from a split, or whose fencing was abandoned, can be unfenced although no device acted"
 	limitForgottenCutOff   = "with two_node, a node can count as unfenced if its peer's crmd restarted during the split"
 	limitCutOffDC          = "a node may not be unfenced if it returns and becomes the DC before its fencing has reached the CIB"
 )
@@ -83,6 +85,12 @@ func (m *machine) limitOfRestart(startedAt time.Duration) string {
 	if m.limits.splitEndedAt > startedAt {
 		return limitRestartAfterSplit
 	}
+	abandoned := func(e crmd.FenceEvent) bool {
+		return e.Action != "on" && strings.Contains(e.Reason, "was lost while it ran") && e.Completed.After(epoch.Add(startedAt))
+	}
+	if m.isHealthy() && slices.ContainsFunc(m.managingNode().controller.core.FenceHistory(m.name), abandoned) {
+		return limitRestartAfterSplit
+	}
 	return ""
 }
 
@@ -91,6 +99,7 @@ func (m *machine) limitOfMissingDisks() string {
 	if m.hasDisks() {
 		return ""
 	}
+	m.w.noteCutOffDCs()
 	return m.limits.cutOff.limit
 }
 
