@@ -86,10 +86,7 @@ func TestRepeatedResultDoesNotApplyToTheReturnedTarget(t *testing.T) {
 			client.handleEvent(step.Fence{Token: 7777, Node: host.name, Action: "off", Timeout: 2 * time.Minute})
 			c.runFor(50 * time.Millisecond)
 			c.split(map[int]int{client.i: 1})
-			c.runFor(900 * time.Millisecond)
-			c.deadDevice = "fence" // The isolated node cannot reach the device.
-			c.waitFor("the isolated node's attempt", time.Minute, func() bool { return c.fenceRuns[len(c.fenceRuns)-1].Run.To == client.id })
-			c.deadDevice = ""
+			c.waitFor("the isolated node's election", time.Minute, func() bool { return client.core.Status().DC == client.name })
 			c.runFor(5 * time.Second)
 			c.crash(host.i)
 			c.runFor(10 * time.Second)

@@ -6,6 +6,7 @@ package fencing
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // When a ring splits, each partition has a copy of the fencing operations in progress. This file decides which
@@ -25,7 +26,7 @@ type Standing int
 const (
 	// Entitled means that the partition has quorum, or is configured to ignore quorum.
 	Entitled Standing = iota
-	// Undecided means that the quorum view has not caught up with the membership yet.
+	// Undecided means that the quorum view has not caught up with the membership yet, or that quorum is awaited.
 	Undecided
 	// Minority means that the partition has no quorum.
 	Minority
@@ -74,16 +75,24 @@ func (l *Log) AwaitsFirstDevice(op string) bool {
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
 }
 
+// quorumWait is how long a client's request to cut off an absent node waits for quorum. The partition with quorum may
+// be completing the same request, and after a short split the client should get that result.
+const quorumWait = 30 * time.Second
+
 // standingFor returns whether this partition may continue a fencing operation (see [Standing]). That normally
 // depends on quorum. However, the partition may continue if it is partway through a fencing level, or if
 // one of its own nodes requested the operation. That excludes a client's request to cut off an absent node.
 // For the cluster's own requests, see [Target.OutOfReach].
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
-	isHere := func(req Request) bool {
-		return m.hasRunner(req.Origin) && (req.isFromCluster() || !o.cutsOffAbsentNode(m))
-	}
-	if c.Standing == nil || o.levels[0].at > 0 || slices.ContainsFunc(o.requests(), isHere) {
+	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
+	switch {
+	case c.Standing == nil, o.levels[0].at > 0, slices.ContainsFunc(here, Request.isFromCluster):
 		return Entitled
+	case len(here) == 0:
+	case !o.cutsOffAbsentNode(m):
+		return Entitled
+	case c.Standing() == Minority && m.now < o.began+quorumWait:
+		return Undecided
 	}
 	return c.Standing()
 }

@@ -105,9 +105,16 @@ func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 			c := NewLog().Coordinator(ids("run"))
 			c.Standing = func() Standing { return tc.standing }
 			req := Request{ID: "op", Target: tc.target, Action: tc.action, Client: "stonith_admin", Origin: "n1"}
-			out := c.Start(0, wall, req, [][]Device{{{ID: "a", Unfences: tc.storage}}}, []Runner{{Name: "n1"}, {Name: "n2"}})
-			if ran := len(out.Runs) == 1; ran != tc.wantRun || c.Busy(tc.target) != tc.wantRun {
-				t.Errorf("got %+v, want a run: %v", out, tc.wantRun)
+			runners := []Runner{{Name: "n1"}, {Name: "n2"}}
+			out := c.Start(0, wall, req, [][]Device{{{ID: "a", Unfences: tc.storage}}}, runners)
+			if ran := len(out.Runs) == 1; ran != tc.wantRun || !c.Busy(tc.target) {
+				t.Fatalf("got %+v, want a pending operation with a run: %v", out, tc.wantRun)
+			}
+			if tc.wantRun {
+				return
+			}
+			if out = c.Tick(quorumWait, wall, runners); len(out.Runs) > 0 || len(out.Events) != 1 || !out.Events[0].Withdrawn() {
+				t.Errorf("after the wait for quorum, got %+v", out)
 			}
 		})
 	}
