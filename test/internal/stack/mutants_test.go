@@ -147,7 +147,7 @@ var mutants = map[string][]edit{
 	"cut-off-node-returns-with-its-service": {
 		{"pengine/sched/steps.go", "if r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
 		{"pengine/sched/primitive.go", "s.c.EnableUnfencing && r.Is(status.NeedsUnfencing)", "$0 && !MUTANT"},
-		{"crmd/dc/unfence.go", "wasCutOff bool) string {", "$0\nif MUTANT { return \"\" }"},
+		{"crmd/dc/unfence.go", "mayBeCutOff bool) string {", "$0\nif MUTANT { return \"\" }"},
 	},
 	"level-fails-after-it-cut-a-member-off": {
 		{"crmd/dc/unfence.go", "requireUnfencing(target string) {", "$0\nif MUTANT { return }"},
