@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// warningsForLevels returns the warnings for a cluster whose nodes all have the given fencing levels. The available devices
+// are "disk" for storage fencing, "power", and "slow", which has a delay.
+func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
+	t.Helper()
+	var b strings.Builder
+	b.WriteString(`<cib><configuration><crm_config/><nodes>`)
+	for i := 1; i <= nodes; i++ {
+		fmt.Fprintf(&b, `<node id="%d" uname="node%[1]d"/>`, i)
+	}
+	b.WriteString(`</nodes><resources>
+		<primitive id="power" class="stonith" type="fence_x"/>
+		<primitive id="disk" class="stonith" type="fence_x">
+			<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes></primitive>
+		<primitive id="slow" class="stonith" type="fence_x">
+			<instance_attributes id="i"><nvpair id="d" name="pcmk_delay_base" value="30s"/></instance_attributes></primitive>
+		</resources><constraints/><fencing-topology>`)
+	for i, devices := range levels {
+		fmt.Fprintf(&b, `<fencing-level id="l%d" index="%[1]d" target-pattern="node" devices="%s"/>`, i+1, devices)
+	}
+	b.WriteString(`</fencing-topology></configuration><status/></cib>`)
+	root, err := document.Parse([]byte(b.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(Problems(root, wall), "\n")
+}
+
+func TestProblemsReportsDangerousOrdersOfDevices(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		nodes  int
+		levels []string
+		want   string // the beginning of the only warning, or "" for none
+	}{
+		{"delay on the second device", 3, []string{"power,slow"}, "slow has a delay but is not the first device"},
+		{"delay on the first device", 3, []string{"slow,power"}, ""},
+		{"power after storage with two nodes", 2, []string{"disk", "power"}, "power is tried after disk"},
+		{"power after storage with three nodes", 3, []string{"disk", "power"}, ""},
+		{"storage after power", 2, []string{"power", "disk"}, ""},
+		{"storage and power in one level", 2, []string{"disk,power"}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := warningsForLevels(t, c.nodes, c.levels...)
+			if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") || strings.Contains(got, "\n") {
+				t.Errorf("the warnings are %q, want %q", got, c.want)
+			}
+		})
+	}
+}
