@@ -64,13 +64,13 @@ test:
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
 
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
-# keep the others from running. All but simulation and mutants need root.
-SUITE ?= upgrade watchdog safety simulation mutants soak
+# keep the others from running. All but simulation, fencing and mutants need root.
+SUITE ?= upgrade watchdog safety simulation fencing mutants soak
 LONG_TEST = $(GO) test -vet=off -count=1 -timeout 4h
 test-full:
 	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
 
-.PHONY: suite-upgrade suite-watchdog suite-safety suite-simulation suite-mutants suite-soak
+.PHONY: suite-upgrade suite-watchdog suite-safety suite-simulation suite-fencing suite-mutants suite-soak
 suite-upgrade:
 	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
 suite-watchdog:
@@ -79,7 +79,9 @@ suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 suite-simulation:
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
-	$(LONG_TEST) ./test/internal/stack -run Random -seeds 5000
+	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
+suite-fencing:
+	$(LONG_TEST) ./test/internal/stack -run RandomFencing -seeds 5000
 suite-mutants:
 	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
 suite-soak:

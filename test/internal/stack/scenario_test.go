@@ -29,6 +29,24 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	}
 }
 
+// Each file in testdata/unfixed reproduces a known limit of docs/operations/guarantees.md. This test keeps that list true.
+func TestUnfixedScenariosStillFail(t *testing.T) {
+	files, err := filepath.Glob("testdata/unfixed/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no scenarios in testdata/unfixed: %v", err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			t.Parallel()
+			f := Run(readScenario(t, file), nil)
+			if f == nil {
+				t.Fatal("the scenario passes: move it to testdata, and remove its known limit from guarantees.md")
+			}
+			t.Log(f)
+		})
+	}
+}
+
 func TestScenarioTextRoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
 		want := slices.Concat(Generate(seed), GenerateFencing(seed))
