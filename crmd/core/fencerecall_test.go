@@ -4,6 +4,7 @@
 package core
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -79,4 +80,22 @@ func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 		c.runFor(5 * time.Second)
 	}
 	c.wantFencings(n.name, 1)
+}
+
+// A client may fence without quorum. No plan contains that fencing, so no plan can end it.
+func TestNewPlansDoNotPostponeAClientsFencingWithoutQuorum(t *testing.T) {
+	withControl(t, "new plans", func(t *testing.T, replans bool) {
+		c, n := withDelayedFencing(t)
+		survivor := c.dc()
+		c.crash(n.i)
+		c.crash((n.i + 1) % 3)
+		c.runFor(time.Minute)
+		survivor.handleEvent(step.Fence{Token: 1 << 41, Node: n.name, Action: "reboot"})
+		for i := range 7 {
+			if c.runFor(5 * time.Second); replans {
+				c.setClusterOption("batch-limit", strconv.Itoa(20+i))
+			}
+		}
+		c.wantFencings(n.name, 1)
+	})
 }

@@ -89,7 +89,7 @@ func (f *fencer) notePlan(g *graph.Graph) {
 		}
 	}
 	if f.Speakers.Version() >= wire.RecallSince {
-		for _, r := range f.coordinator.RecallUnplanned() {
+		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
 			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 		}
 	}

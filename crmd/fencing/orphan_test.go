@@ -119,3 +119,20 @@ func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 		})
 	}
 }
+
+func TestLossOfQuorumRecallsOnlyAClientsRunThatCutsOffAnAbsentNode(t *testing.T) {
+	for _, tc := range []struct {
+		target              string
+		storage, wantRecall bool
+	}{{"n3", true, true}, {"n2", true, false}, {"n3", false, false}} {
+		c := NewLog().Coordinator(ids("run"))
+		c.Observe = func(string) Target { return Target{Unplanned: true} }
+		req := Request{ID: "op", Target: tc.target, Action: "reboot", Client: "stonith_admin", Origin: "n1"}
+		runners := []Runner{{Name: "n1"}, {Name: "n2"}}
+		c.Start(0, wall, req, [][]Device{{{ID: "a", Unfences: tc.storage}}}, runners)
+		c.Standing = func() Standing { return Minority }
+		if got := c.RecallUnplanned(runners); len(got) > 0 != tc.wantRecall {
+			t.Errorf("%+v: got %+v", tc, got)
+		}
+	}
+}

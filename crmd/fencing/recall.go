@@ -11,13 +11,20 @@ package fencing
 type Recall struct{ ID, Why string }
 
 // RecallUnplanned returns a recall for each run that only an earlier plan has required. Call it after each new plan.
-func (c *Coordinator) RecallUnplanned() []Recall {
+// It also recalls a client's run that would cut off an absent node although this partition has lost quorum.
+func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
+	m := callContext{runners: runners}
 	var list []Recall
 	for _, o := range c.sortedOps() {
-		if o.runID == "" || o.req.Action == "on" || o.levels[0].at > 0 || !c.target(callContext{}, o.req.Target).Unplanned {
+		t := c.target(m, o.req.Target)
+		if o.runID == "" || o.req.Action == "on" || o.levels[0].at > 0 || !t.Unplanned {
 			continue
 		}
-		if why := c.whyObsolete(callContext{}, o); why != "" {
+		why := o.whyUnneeded(t)
+		if o.cutsOffAbsentNode(m) && c.Standing != nil && c.Standing() == Minority {
+			why = o.minorityWhy(m)
+		}
+		if why != "" {
 			o.runRecalled = true
 			list = append(list, Recall{o.runID, why})
 		}

@@ -185,7 +185,11 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	case c.standingFor(m, o) == Minority:
 		return o.minorityWhy(m)
 	}
-	t := c.target(m, o.req.Target)
+	return o.whyUnneeded(c.target(m, o.req.Target))
+}
+
+// whyUnneeded returns why none of the operation's requests is needed any longer, or "" if one of them still is.
+func (o *op) whyUnneeded(t Target) string {
 	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.whyUnneeded(t) == "" }) {
 		return ""
 	}
