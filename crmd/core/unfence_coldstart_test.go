@@ -4,6 +4,7 @@
 package core
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -71,4 +72,22 @@ func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
 	c.runFor(time.Minute)
 	c.wantFencings("node2", 1)
 	c.wantRuns(n, "fence on by itself")
+}
+
+// An anonymous clone is meant to run on several nodes, so an unprobed instance elsewhere is not a sign of a takeover.
+func TestUnprobedCloneInstanceElsewhereDoesNotPostponeAnUnfencing(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)
+	c.runFor(20 * time.Second)
+	c.coldStartWithoutNode2()
+	c.restartStack(1)
+	c.runFor(time.Minute)
+	for _, n := range c.nodes {
+		c.wantRuns(n, "fence on by itself")
+		for _, e := range n.core.FenceHistory(n.name) {
+			if strings.Contains(e.Reason, "is still active") {
+				c.fatalf("the unfencing of %s was refused: %s", n.name, e.Reason)
+			}
+		}
+	}
 }

@@ -82,7 +82,9 @@ func (f *fencer) staleResource(a *graph.Action, mayBeCutOff bool) string {
 		if r.Variant != status.Primitive || !r.Is(status.NeedsUnfencing) || !isActiveOn(n) {
 			continue
 		}
-		if mayBeCutOff || slices.ContainsFunc(c.Nodes, func(o *status.Node) bool { return o != n && isActiveOn(o) }) {
+		// An unprobed copy of an anonymous clone is normally another instance, and not a second copy of this one.
+		isElsewhere := func(o *status.Node) bool { return o != n && isActiveOn(o) }
+		if mayBeCutOff || len(r.ActiveOn) > 1 || r.Is(status.Unique) && slices.ContainsFunc(c.Nodes, isElsewhere) {
 			return r.ID
 		}
 	}
