@@ -25,6 +25,19 @@ func (s *scheduler) postponeStartupFencing() {
 		s.walk++
 		if !s.delaysService(f) {
 			f.set(optional)
+			bypassFencing(f)
+		}
+	}
+}
+
+// bypassFencing orders the successors of a postponed fencing after the fencings that precede it. Without concurrent
+// fencing, they form a chain that ends with the DC's shutdown, and an optional action would break that chain.
+func bypassFencing(f *action) {
+	for _, in := range f.before {
+		for _, out := range f.after {
+			if in.action.task == taskFence && (out.action.task == taskFence || out.action.task == taskShutdown) {
+				order(in.action, out.action, relOrdered)
+			}
 		}
 	}
 }

@@ -60,3 +60,12 @@ func TestUnreachableRemoteNodeIsFencedAfterColdStart(t *testing.T) {
 		t.Errorf("the remote node is not fenced: %v", w)
 	}
 }
+
+// Without concurrent fencing, each fencing is ordered only after the previous one, and the DC's shutdown only after the last.
+func TestPostponedFencingLeavesTheOtherFencingsInOrder(t *testing.T) {
+	const serial, first = "option concurrent-fencing=false\nnode a lost\n", "stonith-a-reboot@a"
+	w := afterColdStart(t, shuttingDown, serial)
+	w.checkAbsent(t, "stonith-far")
+	w.checkOrder(t, first, "do_shutdown-n1@n1")
+	afterColdStart(t, shuttingDown, serial+"node z lost").checkOrder(t, first, "stonith-z-reboot@z")
+}
