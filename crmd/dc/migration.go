@@ -100,6 +100,14 @@ func (s *nodeStates) isWrittenOff(uuid string) bool {
 	return s.isAbsent(uuid) && (!s.Options.Bool("stonith-enabled") || n != nil && s.Record(n).IsFenced())
 }
 
+// hasReturnedWithoutRecord reports whether the source of an interrupted migration has joined again and knows nothing
+// of the migration. A node that reboots quickly does so without ever counting as fenced.
+func (s *nodeStates) hasReturnedWithoutRecord(m migration) bool {
+	n := s.Peers.ByUUID(m.source)
+	return n != nil && n.Online() && s.joins.phase(n.Member) == join.Confirmed &&
+		s.Root != nil && migrateToRecord(s.HistoryOf(m.source, m.resource)) == nil
+}
+
 // noteMigrations looks for live migrations among the changed operation records, and remembers them.
 func (s *nodeStates) noteMigrations(diffs []view.Difference) {
 	for _, diff := range diffs {
@@ -181,7 +189,7 @@ func (s *nodeStates) reprobeTargets() {
 	var waiting []migration
 	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
-		m.fenced = m.fenced || s.isWrittenOff(m.source)
+		m.fenced = m.fenced || s.isWrittenOff(m.source) || s.hasReturnedWithoutRecord(m)
 		if !m.fenced || s.Root == nil {
 			waiting = append(waiting, m)
 			continue
