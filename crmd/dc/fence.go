@@ -4,7 +4,6 @@
 package dc
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -90,23 +89,6 @@ func (f *fencer) levelsFor(action, target string) [][]fencing.Device {
 		return nil
 	}
 	return fencing.LevelsTo(action, f.Root, f.Devices(""), target)
-}
-
-// eligibleRunners lists the nodes that may run fence devices, starting with this node.
-// The list includes nodes that have not joined yet, because they already obey this DC.
-func (f *fencer) eligibleRunners() []fencing.Runner {
-	var list []fencing.Runner
-	for _, n := range f.Peers.All() {
-		if f.Record(n).Is(nodes.Unconfirmed, nodes.CrashLooping) || !n.Online() || f.joins.phase(n.Member) == join.Nacked {
-			continue
-		}
-		if n.ID == f.Cfg.Self {
-			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name})
-			continue
-		}
-		list = append(list, fencing.Runner{Name: n.Name, SkipsRecords: f.Speakers.NewestOf(n.Member) < wire.RecordsSince})
-	}
-	return list
 }
 
 // fireFencing executes a fencing action of the graph.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -93,6 +94,23 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
 		}
 	}
+}
+
+// eligibleRunners lists the nodes that may run fence devices, starting with this node.
+// The list includes nodes that have not joined yet, because they already obey this DC.
+func (f *fencer) eligibleRunners() []fencing.Runner {
+	var list []fencing.Runner
+	for _, n := range f.Peers.All() {
+		if f.Record(n).Is(nodes.Unconfirmed, nodes.CrashLooping) || !n.Online() || f.joins.phase(n.Member) == join.Nacked {
+			continue
+		}
+		if n.ID == f.Cfg.Self {
+			list = slices.Insert(list, 0, fencing.Runner{Name: n.Name})
+			continue
+		}
+		list = append(list, fencing.Runner{Name: n.Name, SkipsRecords: f.Speakers.NewestOf(n.Member) < wire.RecordsSince})
+	}
+	return list
 }
 
 // retryAfter requests a scheduler run for the end of a target's backoff.
