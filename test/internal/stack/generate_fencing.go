@@ -13,9 +13,8 @@ import (
 var (
 	powerLayouts       = []string{"strips", "strips switch", "switch strips"}
 	reservationLayouts = []string{"reservation", "reservation", "reservation", "reservation,switch"}
-	// Two-node clusters do not use these layouts, because guarantees.md assumes that fencing decides between
-	// their halves. Here both halves can succeed: a node that has lost its disks can still use a fabric switch
-	// or a level with a power switch.
+	// Two-node clusters do not use these layouts, because of a known limit in guarantees.md: a node that has lost
+	// its disks in a split can still fence its peer with a fabric switch or a power switch.
 	majorityLayouts = []string{
 		"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric", "reservation switch", "strips reservation",
 	}
