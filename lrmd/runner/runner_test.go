@@ -117,6 +117,11 @@ func TestExecutorDisconnectsOnlySlowClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// The event loop may not have offered the last result to the slow watcher yet, and reading now would make room
+	// for it. Close runs on the loop, so it returns only after that offer.
+	if err := fast.Close(); err != nil {
+		t.Fatal(err)
+	}
 	for range maxResults {
 		if _, err := slow.Next(t.Context()); err != nil {
 			t.Fatal(err)
