@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/patch"
 	"github.com/quorate/quorate/cib/trial"
-	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/value"
@@ -73,33 +72,49 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			}
 		}
 	}
-	if !sh.session.conf.Changed() {
-		if sh.interactive || mode.dry || mode.confirm > 0 {
-			sh.info("there is nothing to commit")
-		}
-		if mode.dry {
-			sh.session.edited = false // after a dry run, do not send an empty write when the session ends
-		}
-		return sh.confirmEdits(ctx)
+	if mode.dry && !sh.session.conf.Changed() {
+		sh.session.edited = false // after a dry run, do not send an empty write when the session ends
 	}
-	return sh.commitAs(ctx, mode)
+	settled, err := sh.confirmEdits(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !settled:
+		return sh.commitAs(ctx, mode)
+	case sh.interactive || mode.dry || mode.confirm > 0:
+		sh.info("there is nothing to commit")
+	}
+	return nil
 }
 
 // confirmEdits sends an empty write if the user ran editing commands that left the configuration
-// unchanged. [cibsource.Confirm] explains why the write is needed.
-func (sh *shell) confirmEdits(ctx context.Context) error {
-	if !sh.session.edited {
-		return nil
+// unchanged. [cibsource.Confirm] explains why the write is needed. The result is false if the session needs a
+// real commit instead, because it has changes or because the cluster now has other values than the edits gave.
+func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
+	s := sh.session
+	if s.conf.Changed() || !s.edited {
+		return !s.conf.Changed(), nil
 	}
-	err := sh.confirmUnchanged(ctx)
-	sh.session.edited = err != nil
-	return err
+	err = sh.withLatestCIB(ctx, func(now *etree.Element) error {
+		_, conflicts := s.conf.Rebase(trial.Without(now))
+		if settled = len(conflicts) == 0; !settled {
+			return nil
+		}
+		return sh.confirmUnchanged(ctx, now)
+	})
+	if settled && err == nil {
+		s.edited = false
+		s.conf.ForgetStated()
+	}
+	return settled, err
 }
 
-// confirmUnchanged sends an empty write, so that the cluster acknowledges the current configuration.
-// See [cibsource.Confirm].
-func (sh *shell) confirmUnchanged(ctx context.Context) error {
-	return sh.withCIB(func(store cib.Store) error { return cibsource.Confirm(ctx, store, "crm") })
+// confirmUnchanged sends an empty write, so that the cluster acknowledges the configuration in now. The write fails
+// with [exit.Old] if the cluster has another configuration. See [cibsource.Confirm].
+func (sh *shell) confirmUnchanged(ctx context.Context, now *etree.Element) error {
+	diff := document.New("diff", "format", "2")
+	patch.IgnoreStatusVersion(diff, now)
+	return sh.sendPatch(ctx, diff)
 }
 
 // commitAs sends the session's changes to the cluster and then reloads the configuration.
@@ -228,7 +243,10 @@ func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode co
 func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) error {
 	diff := patch.Make(now, next)
 	if diff == nil {
-		return sh.confirmUnchanged(ctx)
+		if err := sh.confirmUnchanged(ctx, now); exit.Of(err) != exit.Old {
+			return err
+		}
+		return errConcurrentChange
 	}
 	version := document.Child(diff, "version")
 	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version

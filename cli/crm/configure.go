@@ -280,8 +280,8 @@ func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 // endConfigure commits the pending changes when the user leaves the configure level. An interactive
 // user is first asked whether to commit them, discard them or stay in the level.
 func (sh *shell) endConfigure(ctx context.Context) error {
-	if !sh.session.conf.Changed() {
-		return sh.confirmEdits(ctx)
+	if settled, err := sh.confirmEdits(ctx); settled || err != nil {
+		return err
 	}
 	if sh.session.noAutoCommit && !sh.interactive || sh.interactive && sh.deny {
 		sh.info("the pending changes were dropped")

@@ -88,7 +88,7 @@ func (c *Config) Set(path, value string) error {
 		return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 	}
 	if nv := findPair(o.Element, rest); nv != nil {
-		document.Set(nv, "value", value)
+		c.stateAttr(nv, "value", value)
 		return nil
 	}
 	if len(parts) == 1 {
@@ -100,14 +100,14 @@ func (c *Config) Set(path, value string) error {
 	}
 	name := parts[len(parts)-1]
 	if nv := findPair(op, name); nv != nil {
-		document.Set(nv, "value", value)
+		c.stateAttr(nv, "value", value)
 		return nil
 	}
 	_, known := options.Lookup(options.OfOperation, name)
 	if _, has := document.Lookup(op, name); !has && !known {
 		return fmt.Errorf("Attribute not found: %s", path)
 	}
-	document.Set(op, name, value)
+	c.stateAttr(op, name, value)
 	return nil
 }
 

@@ -4,6 +4,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/beevik/etree"
@@ -26,15 +27,17 @@ func View(root *etree.Element) *Config {
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
 // Rebase applies the changes in c to a newer document and returns the result and any
-// conflicts. In a conflict, the change in c wins.
+// conflicts. In a conflict, the change in c wins. An edit counts as a change even if it gave the value that
+// the base already had.
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
+	maps.Copy(next.stated, c.stated)
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
 		next.root.InsertChildAt(theirs.Index(), document.Clone(c.configuration()))
 		next.root.RemoveChild(theirs)
 		return next, c.addUnseenConflicts(nil)
 	}
-	root, conflicts := merge.Diff(c.base, c.root).Apply(now)
+	root, conflicts := merge.Diff(c.baseWithoutStated(), c.root).Apply(now)
 	next.root = root
 	return next, c.addUnseenConflicts(conflicts)
 }

@@ -22,6 +22,8 @@ type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
 	seen *etree.Element // see [Config.Seen]; nil if it is the same as base
+	// The stated map holds the IDs of the elements whose values an edit has given, whether or not it changed them.
+	stated map[string]bool
 	// provider looks up the OCF provider of an agent when the user types only the agent's type.
 	provider func(string) string
 
@@ -32,7 +34,7 @@ type Config struct {
 
 // New returns a Config that edits a copy of root.
 func New(root *etree.Element, provider func(typ string) string) *Config {
-	c := &Config{base: root, root: document.Clone(root), provider: provider}
+	c := &Config{base: root, root: document.Clone(root), provider: provider, stated: map[string]bool{}}
 	if c.configuration() == nil {
 		document.Add(c.root, "configuration")
 	}

@@ -21,7 +21,7 @@ func (c *Config) Define(list []string) error {
 	if err != nil {
 		return err
 	}
-	return c.create(o)
+	return c.state(o, c.create)
 }
 
 func (c *Config) create(o grammar.Object) error {

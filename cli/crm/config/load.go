@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -71,17 +72,19 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 
 // Update adds objects to the configuration, replacing those with the same IDs. Option sets and
 // nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
-func (c *Config) Update(list []grammar.Object) error { return c.apply(list, true) }
+func (c *Config) Update(list []grammar.Object) error {
+	update := func(o grammar.Object) error { return c.applyOne(o, true) }
+	return c.apply(list, func(o grammar.Object) error { return c.state(o, update) })
+}
 
-// apply adds the listed objects, replacing any that have the same IDs. If merging is requested, option
-// sets and nodes are not replaced: they keep any values that the new definitions omit.
-func (c *Config) apply(list []grammar.Object, merge bool) error {
-	before := document.Clone(c.root)
+// apply calls add for each listed object, members first. If that fails, the configuration is unchanged.
+func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) error {
+	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	list = flatten(list)
 	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
 	for _, o := range list {
-		if err := c.applyOne(o, merge); err != nil {
-			c.root = before
+		if err := add(o); err != nil {
+			c.root, c.stated = before, stated
 			c.invalidate()
 			return err
 		}
@@ -103,6 +106,8 @@ func loadOrder(o grammar.Object) int {
 	return 3
 }
 
+// applyOne adds an object, replacing any that has the same ID. If merging is requested, option
+// sets and nodes are not replaced: they keep any values that the new definition omits.
 func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	old, ok := c.findCounterpart(o)
 	switch {
@@ -171,7 +176,7 @@ func flatten(list []grammar.Object) []grammar.Object {
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
-	if err := c.apply(list, true); err != nil {
+	if err := c.Update(list); err != nil {
 		c.root = before
 		c.invalidate()
 		return err
@@ -186,13 +191,13 @@ func (c *Config) Replace(list []grammar.Object) error {
 // Nodes are an exception: a node that is not listed is kept, unless the second argument is true.
 // Deleting it is rarely useful, because the cluster would add the node again without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
-	before := document.Clone(c.root)
+	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
-	if err := c.apply(list, true); err != nil {
+	if err := c.Update(list); err != nil {
 		return err
 	}
 	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
-		c.root = before
+		c.root, c.stated = before, stated
 		c.invalidate()
 		return err
 	}
@@ -229,7 +234,7 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // missing from the second list are deleted.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
-	if err := c.apply(list, false); err != nil {
+	if err := c.apply(list, func(o grammar.Object) error { return c.applyOne(o, false) }); err != nil {
 		return err
 	}
 	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
