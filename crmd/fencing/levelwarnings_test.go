@@ -45,8 +45,7 @@ func TestProblemsReportsDangerousOrdersOfDevices(t *testing.T) {
 		levels []string
 		want   string // the beginning of the only warning, or "" for none
 	}{
-		{"delay on the second device", 3, []string{"power,slow"}, "slow has a delay but is not the first device"},
-		{"delay on the first device", 3, []string{"slow,power"}, ""},
+		{"delay on the second device", 3, []string{"power,slow"}, ""},
 		{"power after storage with two nodes", 2, []string{"disk", "power"}, "power is tried after disk"},
 		{"power after storage with three nodes", 3, []string{"disk", "power"}, ""},
 		{"storage after power", 2, []string{"power", "disk"}, ""},

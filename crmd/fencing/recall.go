@@ -11,25 +11,37 @@ package fencing
 type Recall struct{ ID, Why string }
 
 // RecallUnplanned returns a recall for each run that only an earlier plan has required. Call it after each new plan.
-// It also recalls a client's run that would cut off an absent node although this partition has lost quorum.
+// It also recalls a client's run that would cut off an absent node although this partition has lost quorum,
+// and a later run of a level whose target has rebooted.
 func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 	m := callContext{runners: runners}
 	var list []Recall
 	for _, o := range c.sortedOps() {
-		t := c.target(m, o.req.Target)
-		if o.runID == "" || o.req.Action == "on" || o.levels[0].at > 0 || !t.Unplanned {
+		if o.runID == "" || o.req.Action == "on" {
 			continue
 		}
-		why := o.whyUnneeded(t)
-		if o.cutsOffAbsentNode(m) && c.Standing != nil && c.Standing() == Minority {
-			why = o.minorityWhy(m)
-		}
-		if why != "" {
+		if why := c.whyRecall(m, o); why != "" {
 			o.runRecalled = true
 			list = append(list, Recall{o.runID, why})
 		}
 	}
 	return list
+}
+
+// whyRecall returns the reason to recall the current run of a fencing, or "" if the run is still needed.
+func (c *Coordinator) whyRecall(m callContext, o *op) string {
+	switch t := c.target(m, o.req.Target); {
+	case o.levels[0].at > 0:
+		// Only the first run of a level carries a boot ID, so the node that runs a later one cannot see that its
+		// target has rebooted during the delay.
+		return c.whyObsolete(m, o)
+	case !t.Unplanned:
+		return ""
+	case o.cutsOffAbsentNode(m) && c.Standing != nil && c.Standing() == Minority:
+		return o.minorityWhy(m)
+	default:
+		return o.whyUnneeded(t)
+	}
 }
 
 // RecallOwn records that the DC has recalled a run. It ignores the runs of other nodes.
