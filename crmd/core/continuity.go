@@ -46,6 +46,7 @@ func (c *Core) noteMissedQuorum() {
 	c.distrustRecords()
 	c.noteMissedOrders()
 	v.Fences.NoteMissedQuorum()
+	c.node.DoubtAccess()
 	// The absent nodes may have had quorum until now, and may still be stopping their resources.
 	for _, n := range v.Peers.All() {
 		if !n.Ring {

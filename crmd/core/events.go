@@ -75,6 +75,8 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 		c.fenceDescribed(ev)
 	case step.FenceChecked:
 		c.node.FenceChecked(cmp.Or(c.node.CheckedInVain(), ev.Err))
+	case step.AccessChecked:
+		c.node.AccessChecked(ev)
 	case step.Vouched:
 		if c.node.Vouched(ev) && c.dc != nil {
 			c.dc.SyncWatchdog()

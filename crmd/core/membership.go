@@ -44,6 +44,7 @@ func (c *Core) onGroupLost() {
 		v.Record(n).Apply(nodes.GroupLost, v.Now.Mono)
 	}
 	c.distrustRecords()
+	c.node.DoubtAccess()
 	v.Election.Begin("", nil)
 	c.setDC(messaging.MemberID{}, why)
 	v.Input(fsa.InError, why)
@@ -65,6 +66,7 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 			// The new members may have had quorum without this node. Record that now, because a fence device may return
 			// its result before the quorum view of the merged ring arrives.
 			v.Fences.NoteMissedQuorum()
+			c.node.DoubtAccess()
 		}
 	}
 	c.node.NoteReturningMembers(cc)

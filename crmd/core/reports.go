@@ -169,7 +169,7 @@ func (c *Core) noteCutOff(h *wire.FenceHistory) {
 		return
 	}
 	if slices.ContainsFunc(h.CutOff, func(name string) bool { return strings.EqualFold(name, c.view.Cfg.Name) }) {
-		c.node.OnCutOff()
+		c.node.OnListedAsCutOff()
 	}
 }
 

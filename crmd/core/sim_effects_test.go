@@ -122,6 +122,9 @@ func (n *simNode) executeOtherAction(e step.Action) {
 		n.describeFence(e)
 	case step.CheckFence:
 		n.checkFence(e)
+	case step.CheckAccess:
+		// These devices have no status action, so that the tests exercise the cluster's own records of a fencing.
+		n.deliverLater("access", 0, step.AccessChecked{Token: e.Token, Device: e.Device.ID})
 	case step.Vouch:
 		n.vouch(e)
 	case step.Feed:

@@ -4,11 +4,13 @@
 package dc
 
 import (
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
@@ -89,4 +91,14 @@ func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
 
 func (s *nodeStates) hasAttributes(n *peer.Node) bool {
 	return document.Child(s.NodeState(n.UUID()), "transient_attributes") != nil
+}
+
+// unfencingAttrs returns the updates that record the unfencing of a node. The time comes last, so that the record is
+// complete once the node counts as unfenced.
+func unfencingAttrs(node string, u wire.Unfencing) []cib.AttrUpdate {
+	return []cib.AttrUpdate{
+		{Node: node, Name: "#digests-all", Value: u.Digests},
+		{Node: node, Name: "#digests-secure", Value: u.SecureDigests},
+		{Node: node, Name: "#node-unfenced", Value: u.Time},
+	}
 }

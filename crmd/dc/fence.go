@@ -353,8 +353,7 @@ func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 		f.transitions.invalidate("the unfencing of " + e.Target + " was begun for an earlier plan")
 		f.transitions.confirmFencing(e, true)
 	default:
-		f.transitions.noteUnfenced(e.Target)
-		f.transitions.confirmFencing(e, false)
+		f.transitions.noteUnfenced(e)
 	}
 }
 

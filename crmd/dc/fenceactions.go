@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -73,19 +73,22 @@ func (t *transitions) waitingFenceActions(e fencing.Event) []int {
 // noteUnfenced sets node attributes that record when a node was unfenced and with which device
 // parameters. Without these attributes, the scheduler would unfence the node before every start and
 // would miss parameter changes.
-func (t *transitions) noteUnfenced(target string) {
+//
+// It then confirms the unfencing action. If resources started before the attributes were written, a new DC would
+// unfence the node again and restart them.
+func (t *transitions) noteUnfenced(e fencing.Event) {
 	if t.run == nil {
 		return
 	}
 	for _, f := range t.run.flights { // at most one action matches
-		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
-			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
-			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
-			t.writer.setAttr(cib.AttrUpdate{
-				Node:  a.OnNode,
-				Name:  "#node-unfenced",
-				Value: strconv.FormatInt(t.Now.Wall.Unix(), 10),
-			}, nil)
+		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, e.Target) {
+			b := &batch{then: t.confirmFencingLater(e)}
+			for _, up := range unfencingAttrs(a.OnNode, wire.Unfencing{
+				Time:    strconv.FormatInt(t.Now.Wall.Unix(), 10),
+				Digests: a.Attr("CRM_meta_digests_all"), SecureDigests: a.Attr("CRM_meta_digests_secure"),
+			}) {
+				t.writer.setAttr(up, b.add())
+			}
 		}
 	}
 }

@@ -59,7 +59,7 @@ type fenceTransitions interface {
 	confirmLater(a *graph.Action) func(error)
 	firedFencing(target string) bool
 	invalidate(why string)
-	noteUnfenced(target string)
+	noteUnfenced(e fencing.Event)
 	schedule(why string)
 	skipAction(a *graph.Action)
 }

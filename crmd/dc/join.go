@@ -198,9 +198,20 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Value: strconv.FormatInt(j.Now.Wall.Unix(), 10)}, nil)
 	}
 	j.syncMemberAttrs(from, n)
+	j.restoreUnfencing(n, msg.Unfenced)
 	j.states.syncNodeStates()
 	j.transitions.invalidate("node " + n.Name + " joined")
 	j.advanceState()
+}
+
+// restoreUnfencing restores the record of a member's unfencing if the CIB has lost it, unless the member is known to
+// have been cut off since.
+func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
+	if u != nil && j.Seen.Attr(n.UUID(), "#node-unfenced") == "" && !j.Record(n).AwaitsUnfencing {
+		for _, up := range unfencingAttrs(n.Name, *u) {
+			j.writer.setAttr(up, nil)
+		}
+	}
 }
 
 // hasHistory reports whether the CIB holds the operation history that a node has reported. If it does not, the node

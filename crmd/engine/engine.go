@@ -275,6 +275,8 @@ func (e *Engine) executeAction(a step.Action) {
 		e.wg.Go(func() { e.describeFence(x) })
 	case step.CheckFence:
 		e.wg.Go(func() { e.checkFence(x) })
+	case step.CheckAccess:
+		e.wg.Go(func() { e.checkAccess(x) })
 	case step.Vouch:
 		e.wg.Go(func() { e.vouch(x) })
 	case step.Feed:

@@ -5,6 +5,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -15,8 +16,16 @@ import (
 )
 
 func (e *Engine) checkFence(x step.CheckFence) {
-	timeout := x.Device.Options.Timeout("status", fencer.AskTimeout)
-	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, timeout)})
+	e.post(step.FenceChecked{Err: e.askStatus(x.Device, x.Target)})
+}
+
+func (e *Engine) checkAccess(x step.CheckAccess) {
+	err := e.askStatus(x.Device, x.Target)
+	e.post(step.AccessChecked{Token: x.Token, Device: x.Device.ID, IsCutOff: errors.Is(err, fencer.ErrCutOff), Err: err})
+}
+
+func (e *Engine) askStatus(d fencing.Device, target string) error {
+	return e.cfg.Fencer.Fence(e.ctx, d, "status", target, d.Options.Timeout("status", fencer.AskTimeout))
 }
 
 func (e *Engine) describeFence(x step.DescribeFence) {

@@ -5,12 +5,16 @@ package fencer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/crmd/fencing"
 )
+
+// ErrCutOff is wrapped in the error of the action "status" if an unfencing device reports that the target is cut off.
+var ErrCutOff = errors.New("cut off")
 
 // Describe returns the metadata of a fence agent.
 func (f *Fencer) Describe(ctx context.Context, agent string) (fence.Info, error) {
@@ -44,8 +48,8 @@ func (f *Fencer) checkPoweredOn(ctx context.Context, j *job) error {
 	case succeeded(res):
 		return nil
 	case action == "status" && fence.Answers(res) && j.device.Unfences:
-		return fmt.Errorf("device %s reports that %s is cut off (still fenced): unfence it with stonith_admin --unfence",
-			j.device.ID, target)
+		return fmt.Errorf("device %s reports that %s is %w (still fenced): unfence it with stonith_admin --unfence",
+			j.device.ID, target, ErrCutOff)
 	case action == "status" && fence.Answers(res):
 		return fmt.Errorf("device %s reports that the running node %s is off: "+
 			"check that the device is configured for the right machine", j.device.ID, target)

@@ -59,6 +59,7 @@ func (a *Agents) Devices(root *etree.Element, now time.Time, on string) []Device
 	for i := range list {
 		if d, info := &list[i], a.info[list[i].Agent]; info != nil && !info.Undescribed {
 			d.Unfences = d.Unfences || info.OnAutomatic
+			d.HasStatus = info.Supports("status")
 			d.OnTarget, d.OffOnly = info.OnTarget, !info.Supports("on") && d.Options.Verb("on") == "on"
 		}
 	}

@@ -23,8 +23,8 @@ type Device struct {
 	// Unfences is set if the device has to unfence a node before the node can run resources.
 	Unfences bool
 	// OnTarget is set if only the target can run the "on" action. OffOnly is set if the agent has no "on" action.
-	// [Agents.Devices] sets both.
-	OnTarget, OffOnly bool
+	// HasStatus is set if it has a "status" action. [Agents.Devices] sets all three.
+	OnTarget, OffOnly, HasStatus bool
 
 	Banned map[string]bool // the names of the nodes that must not run the device
 	Active map[string]bool // the names of the nodes on which the device is started

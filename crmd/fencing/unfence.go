@@ -65,6 +65,16 @@ func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
 	})
 }
 
+// MayStillCutOff reports whether an agent of a device may still be running a fencing of the target.
+func (l *Log) MayStillCutOff(now time.Duration, device, target string) bool {
+	return l.mayBeUndone(now, &step{device: Device{ID: device, Unfences: true}, action: "on"}, target)
+}
+
+// IsPending reports whether the log has a pending operation of any kind against the target.
+func (l *Log) IsPending(target string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return strings.EqualFold(e.Target, target) })
+}
+
 // TakesDown reports whether the log has a pending operation to switch off or reboot the target.
 func (l *Log) TakesDown(target string) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })

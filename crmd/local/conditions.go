@@ -5,7 +5,9 @@ package local
 
 import (
 	"cmp"
+	"time"
 
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/wire"
 )
 
@@ -28,6 +30,16 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 		return l.Recovered(n)
 	}
 	return ""
+}
+
+// voteWait is how long a fence device waits for the vote of a target that has just returned.
+const voteWait = time.Second
+
+// mayHaveReturned reports whether an order applies only to an absent target, and that target has a controller that has
+// not voted yet. A node that was paused can read such an order together with the target's return.
+func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
+	n := l.Peers.ByName(run.Target)
+	return run.IfAbsent && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
 // whyOutOfReach returns why this partition may not run a fence device for lack of quorum, or "" if it may. Even without

@@ -25,6 +25,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if f.To != l.Cfg.Self && !strings.EqualFold(f.Target, l.name) || from != l.DC || l.Root == nil {
 		return
 	}
+	if f.Action != "on" && strings.EqualFold(f.Target, l.name) && l.CutsOff(f.Device) {
+		l.DoubtAccess() // The agent may act even if the operation fails.
+	}
 	if l.deferUntilConfigured(from, f) {
 		return
 	}
@@ -106,6 +109,8 @@ func (l *Node) runDelayed() {
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
 		case l.Now.Mono < d.due:
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due)
+		case l.Now.Mono < d.due+voteWait && l.mayHaveReturned(run):
+			waiting, wakeups = append(waiting, d), append(wakeups, d.due+voteWait)
 		case len(d.witnesses) > 0:
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
@@ -206,6 +211,7 @@ const FencedLimit = 30 * time.Second
 // the cluster, or resets the machine if fence-reaction says so.
 func (l *Node) OnFenced(e fencing.Event) {
 	l.onRemoteFenced(e)
+	l.noteAccessChange(e)
 	reaction := fencing.React(e, l.Cfg.Name, l.Options.Text("fence-reaction"))
 	if reaction == fencing.GoOn || l.fenced || l.leaving {
 		return
@@ -226,6 +232,15 @@ func (l *Node) OnFenced(e fencing.Event) {
 }
 
 const straysWhy = "the cluster stack was restarted while resources kept running, and they are not probed yet"
+
+// OnListedAsCutOff calls [Node.OnCutOff] when a peer lists this node as cut off, unless the peer has learned that from
+// this node's own check. A device's answer does not prove that the node was fenced, because an administrator may have
+// cleared the reservations. The DC then probes the node's resources, and does not unfence it while they are active.
+func (l *Node) OnListedAsCutOff() {
+	if !l.access.isNews {
+		l.OnCutOff()
+	}
+}
 
 // OnCutOff is called when this node learns that a fence device revoked its disk access while it was out of the cluster.
 // It resets the machine if resources from before the fencing are still running. The cluster unfences a node before it

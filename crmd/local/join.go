@@ -65,9 +65,11 @@ func (l *Node) Proceed() {
 	l.runDelayed()
 	l.resumeWatchdogTicks()
 	l.continueDeparture()
-	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
+	l.checkAccess()
+	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced || l.joinAwaitsAccess() {
 		return
 	}
+	l.access.hasJoined = true
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
 	l.dropOutdatedBootID()
@@ -113,6 +115,7 @@ func (l *Node) dropOutdatedBootID() {
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	l.Send(&wire.Message{JoinConfirm: &wire.JoinConfirm{
 		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.isShuttingDown(), Written: written, Version: v.String(),
+		Unfenced: l.verifiableUnfencing(),
 	}})
 }
 

@@ -27,6 +27,7 @@ type Node struct {
 	early         []deferredRun
 	delayed       []delayedRun
 	cutOffTargets map[string]string // the nodes being fenced from storage or the network, by run ID
+	access        accessCheck
 	prover        deviceChecker
 	watchdog      watchdog
 	lease         lease
@@ -64,6 +65,7 @@ func New(c *view.Cluster) *Node {
 	// node's CIB. The other nodes would then still rely on the watchdog.
 	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
 	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
+	l.access.inDoubt = true      // The node may have been cut off before this controller started.
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
@@ -178,7 +180,9 @@ func (l *Node) Timer(name string) {
 	case timerRecords:
 		l.records.timerSet = false
 		l.SyncRecords()
-	case timerCIBCheck: // Proceed does the work.
+	case timerCIBCheck, timerAccess: // Proceed does the work.
+	case timerLateAgent:
+		l.access.isRepeatDue = true
 	case timerVouch:
 		l.vouchTick()
 	case timerCutOff:

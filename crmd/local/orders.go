@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // OnInvoke executes an action that the DC has ordered for this node, or for a remote node whose connection runs here.
@@ -36,8 +38,8 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	if a.RouterNode == "" || a.RouterNode == a.OnNode {
-		if isActivating(a.Operation) && l.whyNotProtected() != "" {
-			l.ack(m.Key, "refused: "+l.whyNotProtected(), cib.Version{})
+		if why := l.whyNotActivate(a); why != "" {
+			l.ack(m.Key, "refused: "+why, cib.Version{})
 			return
 		}
 		if a.OfConnection() {
@@ -54,6 +56,15 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	default:
 		r.invoke(m)
 	}
+}
+
+// whyNotActivate returns why this node must not start or promote a resource now. It returns "" if the node may, and for
+// other actions.
+func (l *Node) whyNotActivate(a *graph.Action) string {
+	if !isActivating(a.Operation) || a.Primitive == nil {
+		return ""
+	}
+	return cmp.Or(l.whyNotProtected(), l.whyNoAccess(a.Primitive.ID))
 }
 
 // machineOf returns the machine of the named remote node, or this node's machine if the

@@ -6,9 +6,6 @@ package local
 import (
 	"slices"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -60,6 +57,5 @@ func (l *Node) whyNotUnfence(d delayedRun) string {
 // from the CIB. Any controller may do so, because the DC may come from the partition that missed the fencing.
 func (l *Node) RestoreCutOff(uuid, name string) {
 	l.Log(step.Warn, "the merged CIB shows a node as unfenced although it was cut off; it has to be unfenced again", "node", name)
-	l.ownWrite(statusUpdate(document.New("node_state", "id", uuid, nodes.CutOffAttr, "true")), nil)
-	l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: name, Name: "#node-unfenced", Value: "0"}})
+	l.recordCutOff(uuid, name, nil)
 }

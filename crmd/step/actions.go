@@ -142,6 +142,13 @@ type (
 		Device fencing.Device
 		Target string
 	}
+	// CheckAccess asks an unfencing device whether it has cut off this node, whose name is Target. The result
+	// arrives as an [AccessChecked] event.
+	CheckAccess struct {
+		Token  Token
+		Device fencing.Device
+		Target string
+	}
 	// Feed feeds the watchdog, which resets the machine unless it is fed again within
 	// Timeout. A Timeout of 0 disarms the watchdog. The result arrives as a [Fed] event.
 	Feed struct {
@@ -228,6 +235,7 @@ func (Exit) action()         {}
 func (Attach) action()       {}
 func (Detach) action()       {}
 func (CheckFence) action()   {}
+func (CheckAccess) action()  {}
 func (Feed) action()         {}
 
 func (DescribeFence) action() {}

@@ -128,6 +128,14 @@ type (
 	}
 	// FenceChecked is the result of a [CheckFence] action.
 	FenceChecked struct{ Err error }
+	// AccessChecked is the result of a [CheckAccess] action. If Err is set and IsCutOff is not, the device has
+	// given no answer.
+	AccessChecked struct {
+		Token    Token
+		Device   string
+		IsCutOff bool
+		Err      error
+	}
 	// Fed reports whether a [Feed] action reached the watchdog. It is not sent if feeding
 	// was deliberately skipped.
 	Fed struct {
@@ -245,6 +253,7 @@ func (RemoteSilent) event()   {}
 func (RemoteLost) event()     {}
 func (RemoteLeaves) event()   {}
 func (FenceDescribed) event() {}
+func (AccessChecked) event()  {}
 func (FenceChecked) event()   {}
 func (Fed) event()            {}
 func (Abandon) event()        {}

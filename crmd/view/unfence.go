@@ -124,10 +124,21 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 // Second, all current members must have seen the node leave. If a member started later, the node may believe that this
 // member is still shut down, and conclude that it may safely unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
-	levels := c.cuttingLevels(r.Report().Event)
+	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
+	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
+}
+
+// usedReservation reports whether the level that produced a fencing result has revoked a disk reservation.
+func (c *Cluster) usedReservation(e fencing.Event) bool {
+	levels := c.cuttingLevels(e)
 	lacksReservation := func(l []fencing.Device) bool {
 		return !slices.ContainsFunc(l, func(d fencing.Device) bool { return d.Unfences && d.OnTarget })
 	}
-	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
-	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation) && !slices.ContainsFunc(c.Peers.All(), cameLater)
+	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
+}
+
+// MayHaveLostRace reports whether the target of a successful fencing may have cut this partition off from the disks first.
+// That is possible if two partitions can fence, unless the fencing has revoked a reservation; see [Cluster.wonRaceAgainst].
+func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
+	return e.Action != "on" && e.State == fencing.StateSuccess && c.MayHaveRivals() && !c.usedReservation(e)
 }

@@ -20,6 +20,16 @@ type JoinConfirm struct {
 	// version after that write.
 	Written bool
 	Version string
+	// Unfenced holds the attributes of the member's last unfencing, so that the DC can restore them if the CIB has
+	// lost them. It is set only if the member can ask all unfencing devices whether it has been cut off since.
+	Unfenced *Unfencing `codec:",omitempty"`
+}
+
+// An Unfencing holds the values of the transient attributes that record the unfencing of a node.
+type Unfencing struct {
+	Time          string // #node-unfenced
+	Digests       string // #digests-all
+	SecureDigests string // #digests-secure
 }
 
 // An Invoke asks a node to execute an action.

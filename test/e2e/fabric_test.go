@@ -56,6 +56,14 @@ property fencing-check-interval=5s`)
 			runsOn("node3")
 			keys("two", "node1 node2 node3")
 
+			// Only the agent's status action can tell a new controller that its node has lost a key.
+			c.awaitIdle()
+			c.run(three, "sh", "-c", "rm $(grep -rl node3 /run/lab/disks/one /run/lab/disks/two)")
+			c.run(three, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "quorate-crmd")
+			keys("one", "node1 node2 node3")
+			c.awaitIdle()
+			runsOn("node3")
+
 			if err := three.Cut(); err != nil {
 				t.Fatal(err)
 			}

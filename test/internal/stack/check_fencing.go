@@ -410,7 +410,7 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	}
 	switch {
 	case known:
-		w.fail("G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
+		w.failWithin(w.limitOfSecondFencing(by, target), "G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
 	case st.requested.outlivesAnswer && st.requested.op == op:
 	case w.causeToFence(target) == "" && inSameGroup(by, target):
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
@@ -442,6 +442,8 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		// A watchdog does not reset a node that runs no resources. Watchdog fencing
 		// promises only that nothing runs on the node.
 		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0
+		// Storage fencing promises only that the node has no disks, which an earlier request may have achieved.
+		spared = spared || !target.hasDisks() && target.storage.cutOffAt > target.storage.unfencedAt
 		if err == nil && untouched && !spared {
 			w.fail("G2", "a fencing succeeded although nothing reset the node", "%s", target.name)
 		}

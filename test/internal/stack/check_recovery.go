@@ -150,7 +150,7 @@ func (w *world) checkRecovery() bool {
 	}
 	limit := recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
 	if rc.waited > limit {
-		w.failWithin(w.limitOfRecovery(what), "G4", kind, "%s, for %v", what, w.now-rc.since)
+		w.fail("G4", kind, "%s, for %v", what, w.now-rc.since)
 	}
 	return true
 }
@@ -181,6 +181,7 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 	for _, m := range w.machines {
 		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
 		troubled = troubled || w.hasLostTicket(m, able[0].cib.core.Root())
+		troubled = troubled || w.isSplit() && m.remote == nil && !slices.Contains(able, m)
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
 		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
 		detached := m.on && !m.enabled && m.mayHaveServices()
@@ -190,7 +191,8 @@ func (w *world) isRecoveryBlocked(able []*machine) bool {
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
 		case !w.canFence(able, m), w.cfg.fencing == "watchdog" && (m.fencingStatus.lacksWatchdog || m.remote != nil || detached),
-			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able):
+			w.showsMissingWatchdogRecord(m, able), showsUnarmedWatchdog(m, able),
+			hasGivenUpFencing(able, m):
 			w.recovery.settled = false
 			return true
 		}

@@ -39,12 +39,14 @@ func (w *world) onCutOff(m *machine) {
 
 // onUnfenced checks that the services on a machine may get the disks back.
 func (w *world) onUnfenced(m *machine, hadDisks bool) {
+	if m.storage.unfencedAt < m.storage.disturbedAt {
+		w.noteNewWork() // The node has waited for this unfencing, and resources may now move to it.
+	}
 	m.storage.unfencedAt = w.now
 	if hadDisks || !m.hasDisks() {
 		return
 	}
 	w.noteNewWork()
-	m.limits.cutOff = cutOffRecord{}
 	for _, s := range m.sortedServices() {
 		if !s.active() {
 			continue
@@ -70,14 +72,15 @@ func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 }
 
 // checkDisks checks that a machine has its disks when it starts, promotes or receives a service. The check
-// applies only if the cluster can know better: the machine is a member, and is not being fenced.
+// applies only if the cluster can know better: the machine is a member, and is not being fenced. A node that has heard
+// of its fencing can still run a start that was ordered earlier, and then stops the service.
 func (w *world) checkDisks(m *machine, instance string) {
-	if m.hasDisks() || !m.isHealthy() || w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
+	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced || w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
 		return
 	}
 	pending := func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending && e.Action != "on" }
 	if !slices.ContainsFunc(m.managingNode().controller.core.FenceHistory(m.name), pending) {
-		w.failWithin(m.limitOfMissingDisks(), "G1", "a resource was started on a node without disks", "%s on %s", instance, m.name)
+		w.fail("G1", "a resource was started on a node without disks", "%s on %s", instance, m.name)
 	}
 }
 

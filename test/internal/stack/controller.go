@@ -34,6 +34,7 @@ type controller struct {
 	core     *core.Core // nil until the messaging daemon has answered
 	member   *member
 	leaving  bool
+	said     statements
 	timers   map[string]*timer
 	writer   writer
 	jobs     map[jobKey][]job
@@ -237,6 +238,7 @@ func (c *controller) act(a step.Action) {
 			done(a.Err)
 		}
 	case step.Log:
+		c.noteLog(a)
 		if c.w.trace != nil {
 			c.w.logf(c.m, "crmd: %s %v", a.Msg, a.Attrs)
 		}
@@ -311,6 +313,8 @@ func (c *controller) delegateAction(a step.Action) {
 		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: describeFenceAgent(a.Agent)})
 	case step.CheckFence:
 		c.deliver(answerStream, step.FenceChecked{Err: c.w.cfg.device(a.Device.ID).check(c.w.now)})
+	case step.CheckAccess:
+		c.checkAccess(a)
 	case step.Vouch:
 		c.deliver(answerStream, step.Vouched{})
 	case step.Feed:

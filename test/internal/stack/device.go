@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/crmd/fencer"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -65,7 +66,7 @@ func (d *device) check(now time.Duration) error {
 // describeFenceAgent returns the metadata of a modeled fence agent.
 func describeFenceAgent(agent string) fence.Info {
 	reserves := agent == "fence_reservation"
-	return fence.Info{Actions: []string{"on", "off", "reboot"}, OnAutomatic: reserves, OnTarget: reserves}
+	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
 // sightings records, for each pair of nodes, the boot count of one node when the other last saw it
@@ -122,6 +123,23 @@ func (c *controller) runFence(a step.RunFence) {
 	})
 }
 
+// checkAccess asks a storage device whether the controller's machine has its disks. The answer describes the moment
+// at which the agent starts, so it can be outdated when it arrives.
+func (c *controller) checkAccess(a step.CheckAccess) {
+	w, d := c.w, c.w.cfg.device(a.Device.ID)
+	answer := step.AccessChecked{Token: a.Token, Device: d.name, Err: d.check(w.now)}
+	answer.IsCutOff = answer.Err == nil && !d.isOn(c.m)
+	takes := w.randomBetween(50*time.Millisecond, time.Second)
+	switch d.faultAt(w.now) {
+	case "slow":
+		takes += slowDeviceTime
+	case "hangs":
+		takes = fencer.AskTimeout
+	}
+	w.logf(c.m, "the fence agent starts: status of %s with %s", c.m.name, d.name)
+	c.after(takes, func() { c.deliver(answerStream, answer) })
+}
+
 // onFenceAgentStart checks that a fence agent has a cause, and triggers the steps that wait for it.
 //
 // The cluster completes a level once one of its devices has acted, so only the beginning of a level
@@ -163,9 +181,6 @@ func (c *controller) completeFenceAgent(run agentStart) error {
 	// With storage fencing, the cluster ignores a success if the DC may have been outside the quorum since the order.
 	// A target that has returned in the meantime may be that DC.
 	conclusive = conclusive && (!w.cfg.hasStorage() || m.limits.splitEndedAt < run.at)
-	if d.circuit.isStorage() && m.hasDisks() {
-		m.limits.cutOff = cutOffRecord{by: c, orderedAt: run.at}
-	}
 	if w.switchOff(run) {
 		w.script.fenced = m
 		w.onFenced(c, m, conclusive)

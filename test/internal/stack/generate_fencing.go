@@ -13,11 +13,10 @@ import (
 var (
 	powerLayouts       = []string{"strips", "strips switch", "switch strips"}
 	reservationLayouts = []string{"reservation", "reservation", "reservation", "reservation,switch"}
-	// Two-node clusters do not use these layouts, because of a known limit in guarantees.md: a node that has lost
-	// its disks in a split can still fence its peer with a fabric switch or a power switch.
-	majorityLayouts = []string{
-		"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric", "reservation switch", "strips reservation",
-	}
+	fallbackLayouts    = []string{"reservation switch", "strips reservation"}
+	// Two-node clusters do not use a fabric switch, because of a known limit in guarantees.md: both nodes can lose
+	// their disks in a split.
+	majorityLayouts = append([]string{"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric"}, fallbackLayouts...)
 )
 
 // fencingTheme holds the features and steps of the scenarios that [GenerateFencing] creates.
@@ -56,7 +55,7 @@ func GenerateFencing(seed uint64) Scenario {
 func (g *generator) drawDevices() {
 	layouts := oneOf(g, powerLayouts, reservationLayouts, majorityLayouts)
 	if g.nodes == 2 {
-		layouts = oneOf(g, powerLayouts, reservationLayouts, reservationLayouts)
+		layouts = oneOf(g, powerLayouts, reservationLayouts, fallbackLayouts)
 	}
 	for i, level := range strings.Fields(oneOf(g, layouts...)) {
 		for kind := range strings.SplitSeq(level, ",") {

@@ -151,8 +151,30 @@ var mutants = map[string][]edit{
 	},
 	"level-fails-after-it-cut-a-member-off": {
 		{"crmd/dc/unfence.go", "requireUnfencing(target string) {", "$0\nif MUTANT { return }"},
+		ignoreOwnStatus,
+	},
+	"storage-agent-outlives-its-controller":      {ignoreOwnStatus},
+	"loser-of-storage-race-turns-off-the-winner": {ignoreOwnStatus},
+	"forgotten-cut-off-in-maintenance":           {ignoreOwnStatus},
+	"storage-agent-acts-after-a-merge": {
+		{"crmd/local/access.go", "if l.access.hasJoined && l.access.unfencing != nil", "$0 && !MUTANT"},
+	},
+	"target-reboots-during-a-later-delay": {
+		{"crmd/fencing/recall.go", "whyRecall(m callContext, o *op) string {", "$0\nif MUTANT && o.levels[0].at > 0 { return \"\" }"},
+	},
+	"paused-dc-reads-its-order-after-a-merge": {
+		{"crmd/local/conditions.go", "return run.IfAbsent && n != nil", "$0 && !MUTANT"},
+	},
+	"split-ends-during-the-delay-of-storage-fencing": {
+		{"crmd/dc/join.go", "if u != nil", "$0 && !MUTANT"},
+	},
+	"member-unfenced-after-change-of-dc": {
+		{"crmd/dc/fenceactions.go", "b := &batch{then: t.confirmFencingLater(e)}", "$0\nif MUTANT { defer t.confirmFencing(e, false) }"},
 	},
 	"level-fails-before-it-cuts-a-member-off": {
 		{"crmd/dc/unfence.go", "at < 0 && !e.Abandoned", "$0 && !MUTANT"},
 	},
 }
+
+// ignoreOwnStatus makes a node disregard a device's answer that it is cut off.
+var ignoreOwnStatus = edit{"crmd/local/access.go", "case ev.IsCutOff && !a.isLost", "$0 && !MUTANT"}

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The statements type holds what a controller has told the administrator in its log.
+type statements struct {
+	isFenced bool     // the controller has heard of its own fencing
+	gaveUpOn []string // the targets whose fencing has used up stonith-max-attempts, and has not been requested since
+}
+
+func (c *controller) noteLog(a step.Log) {
+	switch s := &c.said; {
+	case a.Msg == "this node was allegedly just fenced":
+		s.isFenced = true
+	case strings.HasPrefix(a.Msg, "giving up on fencing"):
+		target, _ := a.Attrs[1].(string)
+		s.gaveUpOn = append(s.gaveUpOn, target)
+	case strings.HasPrefix(a.Msg, "Requesting fencing"):
+		s.gaveUpOn = slices.DeleteFunc(s.gaveUpOn, func(target string) bool { return strings.HasSuffix(a.Msg, " "+target) })
+	}
+}
+
+// hasGivenUpFencing reports whether a broken device has made the DC stop its attempts to fence the target, and the
+// status names the device's error. The cluster then waits for a change or for an administrator, even if the device works again.
+func hasGivenUpFencing(able []*machine, target *machine) bool {
+	dc := target.w.dc()
+	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpOn, target.name) &&
+		showsFencingFailure(dc, target, errDevice.Error())
+}
