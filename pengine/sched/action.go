@@ -64,6 +64,7 @@ type action struct {
 	s          *scheduler
 	rsc        *rsc
 	node       *node
+	router     *node // the cluster node that forwards the action, if its node's connection changes
 	task       string
 	cancelTask string
 	key        string

@@ -178,11 +178,17 @@ func (c clone) applyLocation(l *location) {
 	}
 }
 
-func (c clone) addToGraph() {
+// completeActions settles the flags of the clone's own actions, and creates its notifications. It must be called after
+// the orderings have been applied, and may be called again.
+func (c clone) completeActions() {
 	for _, v := range slices.Backward(c.actions) {
 		c.v.actionFlags(v, nil)
 	}
 	c.createNotifications()
+}
+
+func (c clone) addToGraph() {
+	c.completeActions()
 	for _, k := range c.children {
 		k.v.addToGraph()
 	}

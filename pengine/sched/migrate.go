@@ -14,6 +14,9 @@ import (
 
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
+	if r.Is(status.IsConnection) && current == r.HandedTo {
+		return false // the source was lost before this node took the connection over
+	}
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
 		!slices.Contains(r.s.noMigration, r.ID)
@@ -168,10 +171,14 @@ func (r *rsc) stopSourceBeforeTarget() {
 // finishConnectionMigration schedules the migrate_from for a half-migrated remote connection
 // resource that is no longer assigned to the migration's target. The source node has already
 // disconnected from the remote node, and the target has not connected yet. Without the
-// migrate_from, no cluster node could stop the resources on the remote node.
+// migrate_from, no cluster node could probe or stop the resources on the remote node.
 func (r *rsc) finishConnectionMigration() {
 	remote := r.s.findNode(r.ID)
-	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {
+	if remote == nil || r.Is(status.Failed) || r.HandedTo.Unclean {
+		return
+	}
+	isHealthyGuest := remote.IsGuest() && remote.Online && !remote.RemoteReset && r.s.c.IsRunByQuorate()
+	if !remote.RemoteTracked && !isHealthyGuest {
 		return
 	}
 	r.migrateFrom = r.taskAction(taskMigrateFrom, r.HandedTo, false)

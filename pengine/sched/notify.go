@@ -116,7 +116,7 @@ func (r *rsc) demoteNotifications(demote, demoted *action) {
 	order(n.demote.postDone, n.stop.pre, relOrdered)
 }
 
-// createNotifications creates the notify actions of a clone.
+// createNotifications creates the notify actions of a clone. Further calls do nothing.
 func (r *rsc) createNotifications() {
 	if r.notify == nil {
 		return
@@ -128,6 +128,7 @@ func (r *rsc) createNotifications() {
 			n.create(r)
 		}
 	}
+	r.notify = nil
 }
 
 // collectInstances builds the lists of clone instances that the notification passes to the agents.

@@ -38,6 +38,8 @@ func (s *scheduler) remoteState(n *node) remoteState {
 	case on.Unclean || !on.Online, n.Reconnecting && r.Is(status.Failed),
 		len(r.ActiveOn) > 1 && r.MigrationSource != nil && r.MigrationTarget != nil:
 		return remoteResting
+	case r.Is(status.Failed) && !s.c.Options.FencingEnabled && s.c.IsRunByQuorate() && s.c.ConnectedNode(r.Resource) == nil:
+		return remoteResting // nothing can stop on the node until it is connected again
 	}
 	return remoteAlive
 }
@@ -113,9 +115,6 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
-		if conn.migrateFrom != nil {
-			order(conn.migrateFrom, a, relOrdered)
-		}
 		// The resource is moving to the remote node. Delay its stop on the old node until the
 		// connection has started. Skip this if the resource is already active on the remote node: a
 		// moving connection would then wait for the stop, which would create a cycle.
@@ -311,11 +310,11 @@ func (s *scheduler) routerNode(a *action) *node {
 	if a.task == taskFence || a.node == nil || !a.node.Remote || a.node.Connection == nil {
 		return nil
 	}
+	if a.router != nil {
+		return a.router
+	}
 	r := s.of[a.node.Connection]
 	began, ended := r.CurrentNode(), r.node()
-	if r.migrateFrom != nil {
-		began = r.migrateFrom.node
-	}
 	switch {
 	case began == nil:
 		return ended

@@ -127,6 +127,7 @@ func runStages(
 		s.keepRemovedNodesKnown,
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,
+		s.routeActions,
 		s.makeGraph,
 		s.recheckAfterHolds,
 	} {

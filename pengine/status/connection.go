@@ -84,6 +84,30 @@ func (c *Cluster) extendHolderMaintenance() {
 	}
 }
 
+// ConnectedNode returns the cluster node that can forward actions through a connection resource, or nil. In the middle
+// of a migration, or after a failed one, the resource counts as active on two nodes, but neither is connected. A failed
+// monitor makes no difference, because the node then connects again for the next action.
+func (c *Cluster) ConnectedNode(conn *Resource) *Node {
+	for _, n := range conn.ActiveOn {
+		ops, start, stop := SortedHistory(c.History(n.Name, conn.ID))
+		if n.Online && !n.Unclean && start > stop && !slices.ContainsFunc(ops[start:], leavesDisconnected) {
+			return n
+		}
+	}
+	return nil
+}
+
+// leavesDisconnected reports whether a node is disconnected after an operation of a connection resource.
+func leavesDisconnected(op *etree.Element) bool {
+	switch document.Get(op, "operation") {
+	case "stop", "migrate_to":
+		return true
+	case "start", "migrate_from":
+		return !isPendingEntry(op) && document.Get(op, "rc-code") != "0"
+	}
+	return false
+}
+
 // lostMigrationTarget reports whether a remote node's connection needs recovery only because the
 // target of its migration was lost. No attempt to reach the remote node has failed in that case.
 func (c *Cluster) lostMigrationTarget(n *Node) bool {

@@ -1,0 +1,104 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file chooses the routers of the actions on a remote node whose connection stops, restarts or moves. The router is
+// the cluster node that forwards an action, so it must hold the connection for as long as the action runs. The choice is
+// made last, because it follows from the action's place in the finished graph.
+//
+// Pacemaker chooses the router by the action's task. For compatibility, so does the scheduler for a CIB that comes from
+// Pacemaker.
+
+// A handover describes how a transition changes a connection. Any of its fields can be nil.
+type handover struct {
+	holder    *node   // the node that is connected before the change
+	connect   *action // the action that the holder needs first, if it is not connected yet
+	release   *action // the action with which the holder disconnects
+	reconnect *action // the action that makes the next connection
+}
+
+// routeActions makes each action on a remote node run entirely before or entirely after a change of the node's
+// connection, and routes it through the node that is connected at that time. The connection of a guest node is left out
+// unless it migrates, because it otherwise follows the guest's container.
+func (s *scheduler) routeActions() {
+	handovers := map[*node]*handover{}
+	for _, n := range s.nodes {
+		conn := n.Connection
+		if conn == nil || !n.RemoteTracked && !s.c.IsRunByQuorate() {
+			continue
+		}
+		if len(conn.ActiveOn) == 0 && len(n.Running) == 0 || n.IsGuest() && !conn.Is(status.Migratable) {
+			continue
+		}
+		if h := s.of[conn].plannedHandover(); h.connect != nil || h.release != nil || h.reconnect != nil {
+			handovers[n] = &h
+		}
+	}
+	if len(handovers) == 0 {
+		return
+	}
+	for _, r := range s.rscs {
+		if c, ok := r.v.(clone); ok {
+			c.completeActions() // notifications need routers too
+		}
+	}
+	for _, a := range s.actions {
+		if h := handovers[a.node]; h != nil && a.needsExecutor() && a.belongsInGraph() {
+			h.route(a)
+		}
+	}
+}
+
+// needsExecutor reports whether the action is sent to the executor of its node.
+func (a *action) needsExecutor() bool {
+	return a.rsc != nil && !a.is(pseudo) && a.task != taskClear && a.task != taskLRMDelete
+}
+
+// plannedHandover returns the changes that the graph makes to a connection resource.
+func (r *rsc) plannedHandover() handover {
+	h := handover{holder: r.s.c.ConnectedNode(r.Resource)}
+	if r.migrateFrom != nil && r.migrateFrom.belongsInGraph() {
+		h.holder, h.connect = r.migrateFrom.node, r.migrateFrom
+	}
+	for _, a := range r.actions {
+		switch {
+		case a == h.connect || a.is(pseudo) || !a.belongsInGraph():
+		case a.task == taskStart, a.task == taskMigrateFrom:
+			h.reconnect = a
+		case a.node == h.holder && (a.task == taskMigrateTo || a.task == taskStop && h.release == nil):
+			h.release = a
+		}
+	}
+	return h
+}
+
+// route sends an action through the next holder of the connection, so that the action cannot delay the handover. It uses
+// the present holder if there is no next one, or if the handover already waits for the action.
+func (h *handover) route(a *action) {
+	switch {
+	case h.reconnect != nil && requireBefore(h.reconnect, a):
+		a.router = h.reconnect.node
+	case h.holder != nil:
+		a.router = h.holder
+		requireBefore(h.connect, a)
+		requireBefore(a, h.release)
+	}
+}
+
+// requireBefore makes one action wait for another. Unlike a plain ordering, it also applies to the stop that ends a
+// migration. It returns false and does nothing if either action is nil, or if the ordering would form a cycle.
+func requireBefore(first, then *action) bool {
+	if first == nil || then == nil || first.s.dependsOn(first, then, map[*action]bool{}) {
+		return false
+	}
+	then.before = slices.DeleteFunc(then.before, func(in *orderingEdge) bool { return in.action == first })
+	first.after = slices.DeleteFunc(first.after, func(out *orderingEdge) bool { return out.action == then })
+	return order(first, then, relOrdered|relUnrunnableFirstBlocks)
+}
