@@ -62,6 +62,28 @@ func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 	return steps, !slices.ContainsFunc(steps, func(a *action) bool { return !a.belongsInGraph() })
 }
 
+// warnAboutAbandonedResources warns about each removed node that keeps running resources because they are unmanaged.
+// Only the status section still describes such a node. Without the connection's parameters, the cluster could not
+// probe the node after a loss of that section.
+func (s *scheduler) warnAboutAbandonedResources() {
+	for _, n := range s.nodes {
+		if !n.Remote || n.Connection != nil && !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
+			continue
+		}
+		var ids []string
+		for _, r := range n.Running {
+			if !r.Any(status.Managed | status.Removed) {
+				ids = append(ids, r.PrintableID())
+			}
+		}
+		if len(ids) > 0 {
+			s.warnOfBlock("node " + n.Name + " has no configured connection, but still runs unmanaged resources (" +
+				strings.Join(ids, ", ") + "); a restart of the whole cluster would forget them and start them a second time, " +
+				"so first restore the connection or make them managed again")
+		}
+	}
+}
+
 // isLostRemovedGuest reports whether n is an unreachable guest node that was removed from the
 // configuration but may still run resources that are missing from its history. Fencing the guest is the
 // only way to stop those resources.

@@ -76,6 +76,7 @@ func Schedule(in Input) (*Result, error) {
 		}
 		if !s.updateWithheldActions() && !s.withholdForPendingNodes() {
 			s.warnAboutStalledActions()
+			s.warnAboutAbandonedResources()
 			return s.result(), nil
 		}
 	}
