@@ -10,21 +10,27 @@ import (
 )
 
 func TestMigratedResourceSurvivesLossOfSourceDuringCleanup(t *testing.T) {
-	const history = `option dc-version=2.1.5-quorate stonith-enabled=true
+	const (
+		history = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n1 lost
 primitive f class=stonith type=fence_xvm
 ` + runningVM + `ran n1 vm migrate_to migrate_source=n1 migrate_target=n2
 ran n2 vm migrate_from migrate_source=n1 migrate_target=n2
-ran n1 vm stop status=-1 rc=193 id=vm_last_0`
+`
+		stop      = "ran n1 vm stop status=-1 rc=193 id=vm_last_0"
+		laterStop = stop + " transition-key=9:5:0:11111111-2222-3333-4444-555555555555"
+	)
 	for name, c := range map[string]struct {
-		stopKey  string
+		text     string
 		restarts bool
 	}{
-		"the stop belongs to the migration":  {},
-		"a start may have preceded the stop": {" transition-key=9:5:0:11111111-2222-3333-4444-555555555555", true},
+		"the stop belongs to the migration":       {stop, false},
+		"a later transition ordered the stop":     {laterStop, false},
+		"a start may have preceded the stop":      {"ran n2 vm start\n" + laterStop, true},
+		"the resource has migrated to the source": {"ran n1 vm migrate_from migrate_source=n3 migrate_target=n1\n" + laterStop, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			root, err := terse.CIB(history + c.stopKey)
+			root, err := terse.CIB(history + c.text)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -91,7 +91,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	r.Role = RoleUnknown
 	SortOps(ops)
 	ops = c.withoutFailuresOfDepartedHolder(r, n, ops)
-	if c.hasLostConnectionToPeer(r, n, ops) || c.wasLostAfterMigration(n, ops) {
+	if c.hasLostConnectionToPeer(r, n, ops) || c.wasLostAfterMigration(r, n, ops) {
 		ops, r.Role = nil, RoleStopped
 		r.DanglingMigrations = append(r.DanglingMigrations, n)
 	}

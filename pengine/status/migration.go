@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -67,6 +68,14 @@ func (h *entry) changedAfter(node string, op *etree.Element) bool {
 		}
 	}
 	return false
+}
+
+// hasChangeAfter reports whether the history that contains op has a newer start, stop or migration. It ignores the
+// entry "except", which may be nil.
+func hasChangeAfter(op, except *etree.Element) bool {
+	return slices.ContainsFunc(historyEntries(op.Parent()), func(o *etree.Element) bool {
+		return o != op && o != except && changesState(o) && (isPendingEntry(o) || NewerOp(o, op) > 0)
+	})
 }
 
 func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) bool {
@@ -293,9 +302,11 @@ func (h *entry) handleMigrateToSuccess() {
 }
 
 // wasLostAfterMigration reports whether a resource's sorted history on an unclean node ends with a pending stop that
-// only cleans up after a successful migration. The stop and both halves of the migration must belong to one transition.
-// The stop has overwritten the entry of any start, so nothing else proves that the resource has not returned since.
-func (c *Cluster) wasLostAfterMigration(n *Node, ops []*etree.Element) bool {
+// only cleans up after a successful migration. The stop has overwritten the entry of any start, so something else must
+// prove that the resource has not returned since. Either the stop and both halves of the migration belong to one
+// transition, or the resource has run on the target ever since. The latter proves nothing for a clone, whose instances
+// share one history, or for a resource that may start without waiting for a fencing.
+func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !n.Unclean || len(ops) == 0 {
 		return false
 	}
@@ -305,11 +316,18 @@ func (c *Cluster) wasLostAfterMigration(n *Node, ops []*etree.Element) bool {
 	}
 	id := document.ID(stop.Parent())
 	to := c.findUniqueOp(id, "migrate_to", n.Name, "", ExitOK)
-	if to == nil || !sameTransition(to, stop) {
+	if to == nil {
 		return false
 	}
 	from := c.findUniqueOp(id, "migrate_from", document.Get(to, "migrate_target"), n.Name, ExitOK)
-	return from != nil && sameTransition(from, to)
+	if from == nil {
+		return false
+	}
+	if sameTransition(to, stop) && sameTransition(from, to) {
+		return true
+	}
+	isExclusive := r.Is(NeedsFencing) && c.Options.FencingEnabled && r.Top(false).Variant != Clone
+	return isExclusive && !hasChangeAfter(from, nil) && !hasChangeAfter(to, stop)
 }
 
 // leaveSource updates the source node after both migrate_to and migrate_from have succeeded. The source
