@@ -221,6 +221,11 @@ func testDampenedAttributes(ctx context.Context, t *testing.T, s cib.Store) {
 		t.Fatal(err)
 	}
 	defer w.Close()
+	// A remote watch may start after Watch has returned. Read its snapshot first, so that the value arrives in a
+	// patchset.
+	if _, err := w.Next(ctx); err != nil {
+		t.Fatal(err)
+	}
 	up := cib.AttrUpdate{Node: "node1", Name: "pingd", Value: "100", Dampen: 50 * time.Millisecond}
 	if err := s.SetAttr(ctx, up); err != nil {
 		t.Fatal(err)
