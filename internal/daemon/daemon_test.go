@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -116,40 +117,56 @@ func TestStoppingSendsStatusToSystemd(t *testing.T) {
 	}
 }
 
+// A firstLine is a log writer that passes on its first line. It must have a capacity of one.
+type firstLine chan string
+
+func (c firstLine) Write(p []byte) (int, error) {
+	select {
+	case c <- string(p):
+	default:
+	}
+	return len(p), nil
+}
+
+// startMetrics runs a daemon that serves its metrics on a free port until the test ends. It returns their URL once
+// the daemon is listening.
+func startMetrics(t *testing.T, args ...string) string {
+	t.Helper()
+	log, exited := make(firstLine, 1), make(chan int, 1)
+	args = append(args, "-metrics", "127.0.0.1:0", "-log-level", "debug")
+	p := process{name: "testd", args: args, stderr: log, getenv: noEnv}
+	body := func(ctx context.Context, _ *Env) error {
+		<-ctx.Done()
+		return nil
+	}
+	go func() {
+		exited <- p.run(t.Context(), func(*flag.FlagSet) func(context.Context, *Env) error { return body })
+	}()
+	t.Cleanup(func() {
+		if code := <-exited; code != 0 {
+			t.Errorf("the daemon exited with code %d", code)
+		}
+	})
+	line := <-log
+	m := regexp.MustCompile(`msg="serving metrics".* address=(\S+)`).FindStringSubmatch(line)
+	if m == nil {
+		t.Fatalf("the daemon logged %q instead of the address of its metrics", line)
+	}
+	return "http://" + m[1] + "/metrics"
+}
+
 func TestMetricsAreServed(t *testing.T) {
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
+	resp, err := http.Get(startMetrics(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := lis.Addr().String()
-	lis.Close()
-	code, stderr := run(t.Context(), process{args: []string{"-metrics", addr}}, func(ctx context.Context, _ *Env) error {
-		for range 1000 {
-			resp, err := http.Get("http://" + addr + "/metrics")
-			if err != nil {
-				continue // not listening yet
-			}
-			defer resp.Body.Close()
-			text, err := io.ReadAll(resp.Body)
-			if err == nil && !bytes.Contains(text, []byte("go_goroutines")) {
-				return errors.New("the response contains no metrics")
-			}
-			return err
-		}
-		return errors.New("the metrics server never answered")
-	})
-	if code != 0 {
-		t.Errorf("code %d: %s", code, stderr)
+	defer resp.Body.Close()
+	if text, err := io.ReadAll(resp.Body); err != nil || !bytes.Contains(text, []byte("go_goroutines")) {
+		t.Errorf("the response contains no metrics: %q, %v", text, err)
 	}
 }
 
 func TestMetricsRequireConfiguredPassword(t *testing.T) {
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := lis.Addr().String()
-	lis.Close()
 	config := filepath.Join(t.TempDir(), "web.yml")
 	hash, err := bcrypt.GenerateFromPassword([]byte("tonic"), bcrypt.MinCost)
 	if err == nil {
@@ -158,34 +175,21 @@ func TestMetricsRequireConfiguredPassword(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(password string) (int, error) {
-		req, err := http.NewRequest(http.MethodGet, "http://"+addr+"/metrics", http.NoBody)
+	url := startMetrics(t, "-metrics-config", config)
+	for password, want := range map[string]int{"water": http.StatusUnauthorized, "tonic": http.StatusOK} {
+		req, err := http.NewRequest(http.MethodGet, url, http.NoBody)
 		if err != nil {
-			return 0, err
+			t.Fatal(err)
 		}
 		req.SetBasicAuth("gin", password)
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
-			return 0, err
+			t.Fatal(err)
 		}
-		return resp.StatusCode, resp.Body.Close()
-	}
-	code, stderr := run(t.Context(), process{args: []string{"-metrics", addr, "-metrics-config", config}}, func(context.Context, *Env) error {
-		for range 1000 {
-			wrong, err := ask("water")
-			if err != nil {
-				continue // not listening yet
-			}
-			right, err := ask("tonic")
-			if wrong != http.StatusUnauthorized || right != http.StatusOK {
-				return fmt.Errorf("answers %d and %d, %w", wrong, right, err)
-			}
-			return nil
+		resp.Body.Close()
+		if resp.StatusCode != want {
+			t.Errorf("the password %q got the status %d, want %d", password, resp.StatusCode, want)
 		}
-		return errors.New("the metrics server never answered")
-	})
-	if code != 0 {
-		t.Errorf("code %d: %s", code, stderr)
 	}
 }
 
