@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/messaging/cmap"
+	"github.com/quorate/quorate/messaging/conformance"
 	"github.com/quorate/quorate/messaging/engine"
 	"github.com/quorate/quorate/messaging/qnet/cert"
 	"github.com/quorate/quorate/messaging/quorum"
@@ -83,7 +84,7 @@ func runCommandLine(t *testing.T, root, line string) (string, int) {
 }
 
 func TestQuorumDeviceCanBeShownAndUnregistered(t *testing.T) {
-	_, root := serveTuned(t, "knet", func(c *engine.Config) {
+	l, root := serveTuned(t, "knet", func(c *engine.Config) {
 		c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: 1}
 		c.Quorum.ExpectedVotes = 3
 		c.Device = engine.DeviceConfig{Arbiter: &alwaysVotingDevice{make(chan engine.ArbiterView, 64)}, Timeout: 1 << 40, SyncTimeout: 1 << 40, Key: "x"}
@@ -96,7 +97,8 @@ Membership information
          2          1    A,V,NMW node2
          0          1            Qdevice
 `
-	if got := pollOutput(t, root, "corosync-quorumtool -l", table); got != table {
+	awaitDeviceVotes(t, l)
+	if got, _ := runCommandLine(t, root, "corosync-quorumtool -l"); got != table {
 		t.Errorf("%s", got)
 	}
 	out, code := runCommandLine(t, root, "corosync-qdevice-tool -s")
@@ -126,20 +128,33 @@ Membership information
          1          1 node1 (local)
          2          1 node2
 `
-	if got := pollOutput(t, root, "corosync-quorumtool -l", after); got != after {
+	if got, _ := runCommandLine(t, root, "corosync-quorumtool -l"); got != after {
 		t.Errorf("%s", got)
 	}
 }
 
-// pollOutput reruns a tool until the tool prints the wanted text. The number of
-// attempts is limited.
-func pollOutput(t *testing.T, root, line, want string) (got string) {
-	for range 200 {
-		if got, _ = runCommandLine(t, root, line); got == want {
-			break
+// awaitDeviceVotes waits until node 1 knows that the quorum device votes on both nodes.
+func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
+	t.Helper()
+	w, err := l.Nodes[1].Bus.WatchCmap(t.Context(), "runtime.members.")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	keys := map[string]string{}
+	for keys["runtime.members.1.qdevice"] != "A,V,NMW" || keys["runtime.members.2.qdevice"] != "A,V,NMW" {
+		changes, err := w.Next(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range changes {
+			keys[c.Entry.Key] = c.Entry.Value
 		}
 	}
-	return got
+	// The engine sets the keys while it handles an event. Wait until it has published the rest of the view.
+	if err := l.Nodes[1].Healthy(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
