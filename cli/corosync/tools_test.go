@@ -46,10 +46,7 @@ func serveTuned(t *testing.T, transport string, tune func(*engine.Config)) (*con
 			}
 		}
 	}
-	l.StartAll()
-	t.Cleanup(l.StopAll)
-	l.Await(1, true, 1, 2)
-	l.Await(2, true, 1, 2)
+	l.StartInLockstep()
 	root := t.TempDir()
 	lis, err := ipc.Listen(daemon.Paths{Root: root}.Socket("messagingd"))
 	if err != nil {

@@ -123,10 +123,7 @@ func TestBusConformanceOverGRPC(t *testing.T) {
 
 func runConformance(t *testing.T, dial func(testing.TB, string) *client.Bus) {
 	l := conformance.NewLab(t, 2)
-	l.StartAll()
-	t.Cleanup(l.StopAll)
-	l.Await(1, true, 1, 2)
-	l.Await(2, true, 1, 2)
+	l.StartInLockstep()
 	dir := t.TempDir()
 	paths := map[messaging.NodeID]string{1: filepath.Join(dir, "1.sock"), 2: filepath.Join(dir, "2.sock")}
 	for id, p := range paths {

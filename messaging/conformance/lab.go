@@ -60,6 +60,7 @@ type Lab struct {
 	Tune func(*engine.Config)
 	Log  *slog.Logger
 
+	clock  clock.Clock
 	second func(messaging.NodeID) netip.Addr
 }
 
@@ -83,6 +84,7 @@ func NewLab(t testing.TB, count int) *Lab {
 		Nodes: map[messaging.NodeID]*Node{},
 		Count: count,
 		Log:   slog.New(slog.DiscardHandler),
+		clock: clock.Runtime(),
 	}
 }
 
@@ -108,7 +110,7 @@ func (l *Lab) Config(id messaging.NodeID) engine.Config {
 		Links: []engine.Link{{Number: 0, Local: AddrOf(id), Port: 5405}},
 		Totem: tc, Link: link.DefaultConfig(tc.Token), Quorum: quorum.Config{Self: id, Votes: 1, ExpectedVotes: uint32(l.Count)},
 		Key: TestKey(l.t, 1), Rand: rand.Reader, StrictSource: true,
-		Clock: clock.Runtime(), Log: l.Log.With("self", id),
+		Clock: l.clock, Log: l.Log.With("self", id),
 		Wire: func(h transport.Handler) (transport.Wire, error) {
 			if l.second != nil {
 				return l.Hub.Attach(h, AddrOf(id), l.second(id)), nil

@@ -156,10 +156,7 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 
 func TestInProcessBusConformance(t *testing.T) {
 	l := conformance.NewLab(t, 2)
-	l.StartAll()
-	t.Cleanup(l.StopAll)
-	l.Await(1, true, 1, 2)
-	l.Await(2, true, 1, 2)
+	l.StartInLockstep()
 	conformance.Run(t, func(t *testing.T, node messaging.NodeID) conformance.Bus {
 		b := l.Nodes[node].Engine.Bus(4711)
 		t.Cleanup(func() { _ = b.Close() })

@@ -6,6 +6,7 @@ package memnet
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"sync"
 	"time"
@@ -61,7 +62,13 @@ const headers = 28
 
 // Attach adds a node with one address for each link, in the order of the links.
 func (h *Hub) Attach(handler transport.Handler, addrs ...netip.Addr) *Wire {
-	w := &Wire{hub: h, addrs: map[int]netip.Addr{}, in: make(chan transport.Packet, queueLen), done: make(chan struct{})}
+	w := &Wire{
+		hub:   h,
+		addrs: map[int]netip.Addr{},
+		in:    make(chan transport.Packet, queueLen),
+		flush: make(chan chan struct{}),
+		done:  make(chan struct{}),
+	}
 	h.mu.Lock()
 	for l, a := range addrs {
 		w.addrs[l] = a
@@ -78,6 +85,7 @@ type Wire struct {
 	hub   *Hub
 	addrs map[int]netip.Addr // guarded by hub.mu; source addresses by link
 	in    chan transport.Packet
+	flush chan chan struct{} // each channel is closed once the queued packets have been delivered
 	done  chan struct{}
 	once  sync.Once
 	wg    sync.WaitGroup
@@ -85,15 +93,38 @@ type Wire struct {
 
 func (w *Wire) deliverLoop(handler transport.Handler) {
 	defer w.wg.Done()
+	deliver := func(p transport.Packet) {
+		if w.hub.Delay > 0 {
+			<-time.After(w.hub.Delay)
+		}
+		handler.Receive([]transport.Packet{p})
+	}
 	for {
 		select {
 		case <-w.done:
 			return
 		case p := <-w.in:
-			if w.hub.Delay > 0 {
-				<-time.After(w.hub.Delay)
+			deliver(p)
+		case flushed := <-w.flush:
+			for range len(w.in) {
+				deliver(<-w.in)
 			}
-			handler.Receive([]transport.Packet{p})
+			close(flushed)
+		}
+	}
+}
+
+// Flush waits until the packets that are already queued have been passed to their handlers.
+func (h *Hub) Flush() {
+	h.mu.Lock()
+	nodes := maps.Clone(h.nodes)
+	h.mu.Unlock()
+	for _, n := range nodes {
+		flushed := make(chan struct{})
+		select {
+		case n.wire.flush <- flushed:
+			<-flushed
+		case <-n.wire.done:
 		}
 	}
 }
