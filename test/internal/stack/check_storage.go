@@ -21,6 +21,7 @@ const cutOffNewsTime = 2 * time.Second
 type storageStatus struct {
 	cutOffAt   time.Duration // when a device last cut the machine off, or 0
 	unfencedAt time.Duration // when a device last unfenced the machine, or 0
+	stoppedAt  time.Duration // when a healthy service was last stopped here, or 0
 	// disturbedAt is the time of the latest event that can justify a restart of the machine's services: a
 	// storage fence agent ran against the machine, its stack started, or it had to stop them for lack of quorum.
 	disturbedAt time.Duration
@@ -92,7 +93,7 @@ func (m *machine) noteHealthyStop(s *service) {
 	if m.storage.stopped == nil {
 		m.storage.stopped = map[string]time.Duration{}
 	}
-	m.storage.stopped[s.name] = s.startedAt
+	m.storage.stopped[s.name], m.storage.stoppedAt = s.startedAt, m.w.now
 }
 
 // checkRestart checks that an unfencing does not restart a service on a machine that has had its disks all along.
@@ -107,7 +108,7 @@ func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	}
 	undisturbed := startedAt > max(st.disturbedAt, w.recovery.changedUntil) && !w.recovery.anyFault && r.first == nil
 	if stopped && undisturbed && st.unfencedAt > startedAt {
-		w.failWithin(m.limitOfRestart(startedAt), "G3", "an unfencing restarted a resource on a node that was never cut off",
+		w.failWithin(m.limitOfRestart(r, startedAt), "G3", "an unfencing restarted a resource on a node that was never cut off",
 			"%s on %s", instance, m.name)
 	}
 }

@@ -17,6 +17,7 @@ import (
 // Each of these values of [Failure.Limit] stands for one entry under "Known limits".
 const (
 	limitRestartAfterAbandon = "a member whose fencing was abandoned can be unfenced although no device acted"
+	limitSurplusInstance     = "a healthy clone instance can restart if a node that was cut off returns with a surplus instance"
 	limitFencingLoop         = "with two_node and storage fencing, a node that boots faster than its power strips switch is fenced again and again"
 	limitSecondFencing       = "a fencing that uses storage or several devices is repeated if partitions merge meanwhile"
 )
@@ -41,7 +42,10 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 
 // limitOfRestart returns the known limit that explains a needless restart of a service that began at the given
 // time, or "".
-func (m *machine) limitOfRestart(startedAt time.Duration) string {
+func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
+	if r.cloned() && r.maxInstances() < len(m.w.nodes) && m.storage.unfencedAt < m.storage.stoppedAt {
+		return limitSurplusInstance // No unfencing came between the stop and the start.
+	}
 	abandoned := func(e crmd.FenceEvent) bool {
 		wasLeft := strings.Contains(e.Reason, "was lost while it ran") || strings.Contains(e.Reason, "for the operation has left")
 		return e.Action != "on" && wasLeft && e.Completed.After(epoch.Add(startedAt))
