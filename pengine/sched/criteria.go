@@ -61,6 +61,7 @@ func (s *scheduler) applyNodeCriteria() {
 		}
 	}
 	s.avoidCutOffNodes()
+	s.holdMovesUntilUnfenced()
 }
 
 func (r *rsc) applyStickiness() {

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles nodes that were fenced by cutting them off from their disks. Such a node can rejoin
-// with its services still running. It must not be unfenced until those services have stopped, and
-// stopping them may need an administrator's help.
+// This file handles nodes that have not been unfenced yet. A node that was fenced by cutting it off from its disks can
+// rejoin with its services still running. It must not be unfenced until those services have stopped, and stopping them
+// may need an administrator's help.
 
 // avoidCutOffNodes keeps resources from moving to a node that was cut off from its disks and has not
 // been unfenced yet. Otherwise, a resource could be stopped for a move that never completes. A resource
@@ -32,6 +32,31 @@ func (s *scheduler) avoidCutOffNodes() {
 				moves := len(r.ActiveOn) > 0 && !r.activeOn(n)
 				a := r.allowed.get(n)
 				if a != nil && (blocked || moves) && r.Is(status.NeedsUnfencing) && r.Is(status.Managed) {
+					a.set(-infinity, why)
+					s.unfence(nil, n, "required by "+r.ID)
+				}
+			}
+		}
+	}
+}
+
+// holdMovesUntilUnfenced keeps a resource in place, if it may stay there, instead of moving it to a node that has not
+// been unfenced yet. The resource would otherwise stop first, and stay down for as long as the unfencing fails. It
+// moves in the transition that follows the unfencing.
+func (s *scheduler) holdMovesUntilUnfenced() {
+	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, n := range s.nodes {
+		if n.Remote || isUnfenced(n) {
+			continue
+		}
+		why := s.cause(CauseHistory, "the node has not been unfenced yet", nil)
+		for _, top := range s.rscs {
+			for _, r := range top.primitives() {
+				mayStay := slices.ContainsFunc(r.ActiveOn, func(o *node) bool { return r.allowed.get(o).isUsable() })
+				a := r.allowed.get(n)
+				if a.isUsable() && mayStay && !r.activeOn(n) && r.Is(status.NeedsUnfencing) && r.Is(status.Managed) {
 					a.set(-infinity, why)
 					s.unfence(nil, n, "required by "+r.ID)
 				}
