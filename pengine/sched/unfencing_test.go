@@ -71,3 +71,12 @@ func TestOnlyParametersOfUnfencingDeviceRestartResources(t *testing.T) {
 		}
 	}
 }
+
+// Another device, such as a power switch, can complete an unfencing while the storage device is disabled.
+func TestUnfencingDoesNotCoverDisabledDevice(t *testing.T) {
+	root := unfencedNode(t, storageDevice+" meta.target-role=Stopped")
+	setValue(root, "disk-meta-target-role", "Started")
+	if steps := stackSteps(afterResults(t, root).Result.Graph); !slices.Contains(steps, "stop app on n1") {
+		t.Errorf("the node is not unfenced again; the steps are %q", steps)
+	}
+}

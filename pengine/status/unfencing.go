@@ -44,7 +44,8 @@ type UnfencingDigest struct {
 }
 
 // UnfencingDigest compares a fence device's parameters with those that were used to unfence the
-// node.
+// node. A disabled device takes no part in an unfencing. It therefore never counts as changed, and its summaries match
+// no parameters, so that a node that is unfenced without the device is unfenced again once the device is enabled.
 func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d := &UnfencingDigest{Digest: *c.digest(r, n, "stonith-on", 0, nil, true)}
 	agent := r.ID + ":" + r.Meta["type"] + ":"
@@ -52,6 +53,8 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d.Result = DigestSame
 	all, has := n.Attrs["#digests-all"]
 	switch {
+	case r.Disabled() && c.IsRunByQuorate():
+		d.Summary, d.SecureSummary = agent+"disabled", agent+"disabled"
 	case !has:
 		d.Result = DigestUnknown
 	case r.isInSummaries(all, d.All):
