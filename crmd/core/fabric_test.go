@@ -20,6 +20,9 @@ import (
 func (n *simNode) describeFence(e step.DescribeFence) {
 	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk"}
 	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
+	if e.Agent == "fence_status" {
+		info.Actions = append(info.Actions, "status")
+	}
 	n.deliverLater("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
 }
 

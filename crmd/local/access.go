@@ -139,8 +139,12 @@ func (l *Node) recordCutOff(uuid, name string, then func(cib.Version, error)) {
 	l.ownWrite(statusUpdate(document.New("node_state", "id", uuid, nodes.CutOffAttr, "true")), then)
 }
 
-// rememberUnfencing copies this node's record of its unfencing from the CIB.
+// rememberUnfencing copies this node's record of its unfencing from the CIB. It ignores the record of an earlier boot,
+// because fence agents keep state that a reboot loses.
 func (l *Node) rememberUnfencing() {
+	if boot := l.Seen.Attr(l.uuid, nodes.BootIDAttr); boot != "" && boot != l.Cfg.BootID {
+		return
+	}
 	switch at := l.Seen.Attr(l.uuid, "#node-unfenced"); at {
 	case "":
 	case "0":
