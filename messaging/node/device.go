@@ -64,7 +64,7 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	}
 	cfg.Quorum.Device = quorum.Device{Name: DeviceName, Votes: c.DeviceVotes(), MasterWins: d.MasterWins}
 	cfg.Device.Timeout = d.Timeout.Millis(conf.DefaultDeviceTimeout)
-	cfg.Device.SyncTimeout = d.SyncTimeout.Millis(conf.DefaultDeviceSyncTimeout)
+	cfg.Device.SyncTimeout = d.SyncTimeout.Millis(defaultSyncTimeout(cfg))
 	cfg.Device.Key = deviceKey(c)
 	checks, err := newHeuristicsRunner(s, &d.Heuristics)
 	if err != nil {
@@ -77,6 +77,14 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 		cfg.Device.Arbiter, err = newQuorumDisk(s, c, cfg, checks)
 	}
 	return err
+}
+
+// defaultSyncTimeout returns the default of quorum.device.sync_timeout. A device may decide only after every partition
+// has formed its ring. Behind a one-way link, one partition needs much longer for that than the other.
+func defaultSyncTimeout(cfg *engine.Config) time.Duration {
+	t := cfg.Totem
+	t.Derive()
+	return max(conf.DefaultDeviceSyncTimeout, t.Token+t.Patience+t.Consensus)
 }
 
 // deviceKey returns a fingerprint of the quorum device's settings. A reload restarts the device if

@@ -301,21 +301,16 @@ const ipUDPHeaders = 48
 // maxPacket is the largest ring packet that fits the receive buffers.
 const maxPacket = 8192
 
-// extraTokenTimeouts extends the wait for a late token by this many token timeouts. The extension
-// applies only while all members are still sending heartbeats. With the default token timeout, the
-// total wait is close to corosync's default timeout.
-const extraTokenTimeouts = 2
-
 func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	t, f := totem.DefaultConfig(self, max(len(c.Nodes), 1)), c.Timers
 	t.HoldForSync = true
 	t.Token = c.Token()
-	t.Patience = extraTokenTimeouts * t.Token
 	t.TokenRetransmit = f.TokenRetransmit.Millis(0)
 	t.Hold = f.Hold.Millis(0)
 	t.Join = f.Join.Millis(t.Join)
 	t.SendJoin = f.SendJoin.Millis(t.SendJoin)
 	t.Consensus = f.Consensus.Millis(0)
+	t.Patience = tokenPatience(t)
 	t.Merge = f.Merge.Millis(t.Merge)
 	if f.CancelHoldOnRetransmit.Set {
 		t.NoHoldOnRetransmit = f.CancelHoldOnRetransmit.Value == 1

@@ -46,6 +46,16 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	return t
 }
 
+// tokenPatience returns how much longer a node waits for a late token while all members are still sending heartbeats.
+// With the default token timeout, that is two more timeouts, and the total wait is close to corosync's default timeout.
+//
+// A member that receives nothing sends heartbeats too, so the ring pauses for this time before it removes that member.
+// The watchdog lease of the other members allows for one extra consensus timeout, which therefore limits a long wait.
+func tokenPatience(t totem.Config) time.Duration {
+	t.Derive()
+	return min(2*t.Token, max(t.Consensus, 2*time.Second))
+}
+
 // defaultTokenWarning is the percentage of the token timeout after which a missing
 // token is logged.
 const defaultTokenWarning = 75
