@@ -3,6 +3,8 @@
 
 package core
 
+import "github.com/quorate/quorate/messaging"
+
 // noteMissedTakeover remembers that absent nodes may have taken over the resources while this node had no quorum. If
 // this node is the DC when quorum returns, it then distrusts what the CIB says about the absent nodes. A DC on another
 // node is not told, and relies on its own observations.
@@ -14,7 +16,7 @@ func (c *Core) noteMissedTakeover() {
 	case c.dc != nil:
 		c.missedTakeover = false
 		c.dc.DoubtAbsentNodes()
-	case c.node.Joined():
+	case c.node.Joined() && c.view.DC != (messaging.MemberID{}):
 		c.missedTakeover = false
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -99,4 +100,33 @@ func TestLongLossOfTheDeviceVoteResetsNoIdleNode(t *testing.T) {
 	if c.runFor(time.Minute); c.resets > 0 || len(c.dc().core.view.Fences.History("node2")) != 1 {
 		c.fatalf("%d resets; fencings: %v", c.resets, c.dc().core.view.Fences.History("node2"))
 	}
+}
+
+// Node1 is idle and has no messaging daemon while node2 starts and takes over. The daemon returns with the device's
+// vote, so node1 never sees a view without quorum. The simulation fails if a resource runs on both nodes.
+func TestNodeWhoseMessagingDaemonReturnsWithTheVoteFencesItsPeer(t *testing.T) {
+	c, giveVote := witnessedPair(t)
+	idle, peer := c.nodes[0], c.nodes[1]
+	c.setAttr(idle.name, "standby", "on")
+	c.requestShutdown(peer.i)
+	c.runFor(5 * time.Second)
+	stored := peer.storedCIB()
+	c.crash(peer.i)
+	c.runFor(5 * time.Second)
+
+	c.split(map[int]int{peer.i: 1})
+	idle.inGroup, idle.noBus = false, true
+	idle.handleEvent(step.GroupLost{})
+	c.bootWithoutController(peer.i)
+	peer.root = stored
+	peer.startCRM()
+	giveVote(peer.id)
+	c.waitFor("takeover", time.Minute, func() bool { return c.runningOn("r0") == peer.name })
+
+	c.hangs["r0 stop "+peer.name] = true
+	idle.noBus = false
+	giveVote(idle.id)
+	c.runFor(2 * time.Second)
+	c.setAttr(idle.name, "standby", "off")
+	c.waitFor("recovery", time.Minute, func() bool { return c.runningOn("r0") == idle.name })
 }
