@@ -137,7 +137,7 @@ func (l *Node) Configured() {
 		// from the CIB. The CIB's value could date from before a reboot, so it is discarded if the first attempt to
 		// feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
-		w.fedAt = l.Now.Mono - w.armed
+		w.fedAt = l.Now.Mono - w.armed - maxResetDelay
 		w.inherited = w.armed > 0
 		l.watchdogTick()
 	}

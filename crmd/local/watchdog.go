@@ -28,6 +28,8 @@ const (
 	feedInterval  = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
+	// maxResetDelay is how late a working watchdog may fire. Stopping the executor postpones the reset by up to a second.
+	maxResetDelay = 2 * time.Second
 	// maxElectionWait is the longest that a restarted controller waits for a DC to be elected, or for the ring to deliver
 	// messages again. After that time, it feeds the watchdog without having joined.
 	maxElectionWait = 2 * time.Second
@@ -251,7 +253,7 @@ func (l *Node) Fed(ev step.Fed) {
 	w := &l.watchdog
 	wasArmed := w.armed
 	refused := ev.Timeout != 0 && ev.Timeout != w.armed // The executor disarms a device that refuses a timeout.
-	due := max(w.fedAt, l.Cfg.Lease.FedAt) + w.armed
+	due := max(w.fedAt, l.Cfg.Lease.FedAt) + w.armed + maxResetDelay
 	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
