@@ -110,10 +110,16 @@ func (r *rsc) homeNode() *node {
 
 // relationAfter returns the relation to use when this action is ordered after "first". That is normally
 // rel. The exception is the stop on the source of a completed migration. The resource keeps running on
-// the target, so this stop must not force dependent resources or later group members to stop.
+// the target, so this stop must not force dependent resources or later group members to stop. If the resource
+// is a connection, the stop does not affect the actions on the remote node either.
 func (a *action) relationAfter(first *action, rel relation) relation {
-	if a.is(migrationAbort) && rel.is(relOrdered) && first.rsc != a.rsc && len(a.rsc.ActiveOn) > 0 &&
-		!a.rsc.activeOn(a.node) && a.s.c.IsRunByQuorate() {
+	if !a.is(migrationAbort) || first.rsc == a.rsc || len(a.rsc.ActiveOn) == 0 || a.rsc.activeOn(a.node) || !a.s.c.IsRunByQuorate() {
+		return rel
+	}
+	switch {
+	case first.node != nil && first.node.Connection == a.rsc.Resource:
+		return 0
+	case rel.is(relOrdered):
 		return rel &^ (relThenImpliesFirst | relIntermediateStop)
 	}
 	return rel

@@ -131,10 +131,28 @@ func (s *scheduler) orderRemoteConnections() {
 				}
 			}
 		}
-		if conn.launcher != nil {
+		switch {
+		case a.task == taskMigrateFrom && a.rsc.MigrationTarget == nil && s.c.IsRunByQuorate():
+			connectBeforeArrival(a, conn)
+		case conn.launcher != nil:
 			s.orderInGuest(a, conn)
-		} else {
+		default:
 			s.orderOnRemote(a, conn)
+		}
+	}
+}
+
+// connectBeforeArrival makes a migration to a remote or guest node wait for the start of the node's connection, as the
+// start of a resource does. The migration must not have begun, and "from" is its migrate_from action.
+//
+// Pacemaker orders that action like a stop. The resource can then arrive before its guest has booted, or just before
+// the guest is stopped. For compatibility, the scheduler does the same for a CIB that comes from Pacemaker.
+func connectBeforeArrival(from *action, conn *rsc) {
+	from.router = conn.node()
+	for _, a := range from.rsc.actions {
+		// The start is a pseudo action so far, but it has to run if an ordering cancels the migration.
+		if a.task == taskMigrateTo || a.task == taskStart {
+			orderAfterStart(conn, a, 0)
 		}
 	}
 }
