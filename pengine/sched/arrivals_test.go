@@ -78,6 +78,19 @@ func TestMigrationDoesNotBlockTheRecoveryOfItsTargetsConnection(t *testing.T) {
 	w.checkOrder(t, "far_start_0@n2", "m_migrate_to_0@n2")
 }
 
+func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
+	const begun = "location l-m m n1 100\nran n2 m migrate_to migrate_source=n2 migrate_target=n1 op-sequence=3\n"
+	for _, policy := range []string{"block", "stop_only", "stop_start", "stop_unexpected"} {
+		t.Run(policy, func(t *testing.T) {
+			text := "defaults multiple-active=" + policy + "\n" + migrant + begun
+			w := scheduleOnTwoNodes(t, "", text)
+			w.checkOrder(t, "m_migrate_from_0@n1", "m_stop_0@n2")
+			w.checkAbsent(t, "app_stop")
+			scheduleOnTwoNodes(t, "", text+"node n3\nran n3 m start\n").checkAbsent(t, "m_migrate_from")
+		})
+	}
+}
+
 // The connection has migrated from n1 to n2, and only its stop on n1 is left.
 func TestCleanupOfAConnectionDoesNotCancelAMigrationFromItsNode(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+

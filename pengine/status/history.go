@@ -515,7 +515,7 @@ func (c *Cluster) addRunning(r *Resource, n *Node, failed bool) {
 		return
 	}
 	if r.Variant == Primitive {
-		if _, count := r.ActiveRequires(); count > 1 {
+		if _, count := r.ActiveRequires(); count > 1 && !c.isOnlyMigrating(r) {
 			handleMultiplyActive(r)
 		}
 	}

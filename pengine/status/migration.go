@@ -301,6 +301,14 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 }
 
+// isOnlyMigrating reports whether a resource counts as active only on the two nodes of a half-finished migration. It
+// then runs just once, so multiple-active does not apply. Pacemaker makes no such exception. For compatibility, the
+// result is always false for a CIB that comes from Pacemaker.
+func (c *Cluster) isOnlyMigrating(r *Resource) bool {
+	isThird := func(n *Node) bool { return n != r.MigrationSource && n != r.MigrationTarget }
+	return !slices.ContainsFunc(r.ActiveOn, isThird) && c.IsRunByQuorate()
+}
+
 // wasLostAfterMigration reports whether a resource's sorted history on an unclean node ends with a pending stop that
 // only cleans up after a successful migration. The stop has overwritten the entry of any start, so something else must
 // prove that the resource has not returned since. Either the stop and both halves of the migration belong to one
