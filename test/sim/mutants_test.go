@@ -81,7 +81,7 @@ var mutants = []mutant{
 	{"a token of any ring is accepted", "token.go", "|| t.Ring != c.ring {", "{", "", ""},
 	{"aru only rises", "token.go", "s.aru < t.Aru || t.AruAddr == c.self", "t.AruAddr == c.self", "", ""},
 	{"messages are released when sent", "token.go", "s.release(min(t.Aru, c.lastAru, s.delivered))", "s.release(s.delivered)", "", ""},
-	{"requests are not served", "token.go", "case s.has(seq) && sent < allowed:", "case s.has(seq) && sent < 0:", "", ""},
+	{"requests are not served", "token.go", "case s.has(seq) && sent < allowed:", "case s.has(seq) && sent < 0:", "", "^TestRings$"},
 	{"delivery skips gaps", "submit.go", "for c.cur.delivered < c.cur.aru {", "for c.cur.delivered < c.cur.high {\nif !c.cur.has(c.cur.delivered+1) {\nc.cur.delivered++\ncontinue\n}", "total order", ""},
 	{"old messages are accepted in commit", "submit.go", "(c.state == Operational || c.state == Gather)", "true", "virtual synchrony", ""},
 	{"messages do not wait for the synchronization", "recovery.go", "c.waitSync = c.cfg.HoldForSync", "c.waitSync = false", "synchronization first", ""},
