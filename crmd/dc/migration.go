@@ -18,7 +18,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // If the source node of a live migration is lost, the resource can arrive on the target at any time until the source is
@@ -178,7 +180,25 @@ func migrateToRecord(records *etree.Element) *etree.Element {
 func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	last := history.Last(s.HistoryOf(uuid, m.resource))
-	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
+	if last == nil || history.Runs(last) {
+		return true
+	}
+	// Only timestamps can order the operations of two DCs, and a clock may have been set back.
+	return status.NewerOp(last, record) > 0 && (haveSameDC(last, record) || !s.listsAsActive(uuid, m.resource))
+}
+
+// haveSameDC reports whether one DC has ordered both operations.
+func haveSameDC(a, b *etree.Element) bool {
+	keyA, errA := graph.ParseKey(document.Get(a, "transition-key"))
+	keyB, errB := graph.ParseKey(document.Get(b, "transition-key"))
+	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
+}
+
+// listsAsActive reports whether a node lists a resource as possibly active, as the target of a migration does until the
+// resource has arrived.
+func (s *nodeStates) listsAsActive(uuid, resource string) bool {
+	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
+	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource })
 }
 
 // reprobeTargets makes the scheduler probe the target of each interrupted migration after the migration's source has
