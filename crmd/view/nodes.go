@@ -55,11 +55,12 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 }
 
 // AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been unfenced
-// since.
+// since. A listed node resets itself if it finds resources running, so a node that merely lacks its disks is left out.
+// Such a node still has the resource history that a fencing erases, and the DC does not unfence it under its resources.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {
-		if c.Record(n).AwaitsUnfencing {
+		if c.Record(n).AwaitsUnfencing && (!c.HasHistory(n.UUID()) || c.WasLastCutOff(n.Name)) {
 			names = append(names, n.Name)
 		}
 	}

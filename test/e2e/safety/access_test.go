@@ -88,6 +88,21 @@ func TestNodeIsNotUnfencedUnderItsServiceIfOnlyTheDeviceKnowsOfTheFencing(t *tes
 	c.checkUnfencedWithoutService()
 }
 
+func TestNodeThatOnlyLacksItsDisksSurvivesRestartsOfItsStack(t *testing.T) {
+	c := startWithSharedDisk(t, "", "")
+	c.loadConfig(2, "property maintenance-mode=true")
+	c.awaitIdle(2)
+	c.check(os.Remove(c.path("key-node3")))
+	for range 2 {
+		c.stop(3)
+		c.start(3)
+		c.awaitOnline(3, 1, 2)
+		c.awaitOutput(3, "crm_mon -1", "svc is still active on node3 and must not regain the disks")
+	}
+	c.loadConfig(2, "property maintenance-mode=false")
+	c.checkUnfencedWithoutService()
+}
+
 func TestSplitWithoutAFencingRestartsNothing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_delay_base=60s", "property no-quorum-policy=freeze")
 	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")
