@@ -42,7 +42,8 @@ func (s *scheduler) avoidCutOffNodes() {
 
 // holdMovesUntilUnfenced keeps a resource in place, if it may stay there, instead of moving it to a node that has not
 // been unfenced yet. The resource would otherwise stop first, and stay down for as long as the unfencing fails. It
-// moves in the transition that follows the unfencing.
+// moves in the transition that follows the unfencing. The same goes for a promoted role, so its clone gets no new
+// instance on that node until then.
 func (s *scheduler) holdMovesUntilUnfenced() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
@@ -53,16 +54,22 @@ func (s *scheduler) holdMovesUntilUnfenced() {
 		}
 		why := s.cause(CauseHistory, "the node has not been unfenced yet", nil)
 		for _, top := range s.rscs {
-			for _, r := range top.primitives() {
-				mayStay := slices.ContainsFunc(r.ActiveOn, func(o *node) bool { return r.allowed.get(o).isUsable() })
+			list := top.primitives()
+			holdsRole := slices.ContainsFunc(list, func(r *rsc) bool { return r.Role == status.RolePromoted && r.mayStay() })
+			for _, r := range list {
 				a := r.allowed.get(n)
-				if a.isUsable() && mayStay && !r.activeOn(n) && r.Is(status.NeedsUnfencing) && r.Is(status.Managed) {
+				if a.isUsable() && (holdsRole || r.mayStay()) && !r.activeOn(n) && r.Is(status.NeedsUnfencing) && r.Is(status.Managed) {
 					a.set(-infinity, why)
 					s.unfence(nil, n, "required by "+r.ID)
 				}
 			}
 		}
 	}
+}
+
+// mayStay reports whether the resource is active on a node where it is still allowed to run.
+func (r *rsc) mayStay() bool {
+	return slices.ContainsFunc(r.ActiveOn, func(n *node) bool { return r.allowed.get(n).isUsable() })
 }
 
 // isCutOff reports whether an online node was cut off from its disks by fencing and has not been

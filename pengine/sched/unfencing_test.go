@@ -80,3 +80,22 @@ func TestUnfencingDoesNotCoverDisabledDevice(t *testing.T) {
 		t.Errorf("the node is not unfenced again; the steps are %q", steps)
 	}
 }
+
+// The unfencing may fail, so an instance is not demoted in favor of a node that is still waiting for it.
+func TestPromotedRoleMovesOnlyToUnfencedNode(t *testing.T) {
+	for unfenced, moves := range map[string]bool{"0": false, "1": true} {
+		root, err := terse.CIB(`option dc-version=2.1.5-quorate
+node n1 transient.unfenced=1 transient.master-db=10
+node n2 transient.unfenced=` + unfenced + " transient.master-db=100\n" + storageDevice + "\n" + promotableDB + "ran n1 db promote")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range []string{"status-1-unfenced", "status-2-unfenced"} {
+			document.Set(document.ByID(root, "nvpair", id), "name", "#node-unfenced")
+		}
+		steps := stackSteps(afterResults(t, root).Result.Graph)
+		if got := slices.Contains(steps, "demote db on n1"); got != moves {
+			t.Errorf("#node-unfenced=%s: db is demoted: got %v, want %v; the steps are %q", unfenced, got, moves, steps)
+		}
+	}
+}
