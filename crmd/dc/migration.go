@@ -156,10 +156,10 @@ func (s *nodeStates) findErasedMigrations() {
 		switch {
 		case joining:
 			unfinished = append(unfinished, m)
-		case record != nil && !isLast && s.targetHistorySuffices(m, record):
+		case record != nil && !isLast && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record):
 			// The migration is over: the source has run a later operation, and the scheduler can rely on the target's
 			// history. The later operation alone would not prove that the migration is over.
-		case record == nil, s.isWrittenOff(m.source):
+		case record == nil, s.isWrittenOff(m.source), !isLast && s.targetHistoryMayMislead(m, record):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
 		default:
@@ -180,11 +180,16 @@ func migrateToRecord(records *etree.Element) *etree.Element {
 func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	last := history.Last(s.HistoryOf(uuid, m.resource))
-	if last == nil || history.Runs(last) {
-		return true
-	}
-	// Only timestamps can order the operations of two DCs, and a clock may have been set back.
-	return status.NewerOp(last, record) > 0 && (haveSameDC(last, record) || !s.listsAsActive(uuid, m.resource))
+	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
+}
+
+// targetHistoryMayMislead reports whether the history on the target of a migration may only seem newer than the
+// migration, while the target still expects the resource. Only timestamps can order the operations of two DCs, and a
+// clock may have been set back.
+func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
+	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
+	last := history.Last(s.HistoryOf(uuid, m.resource))
+	return last != nil && status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.listsAsActive(uuid, m.resource)
 }
 
 // haveSameDC reports whether one DC has ordered both operations.
