@@ -287,6 +287,9 @@ func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 		if m.boots != boots || m.bus != plans || m.fencingStatus.claims != claims {
 			return
 		}
+		if via.m != m && !via.m.inGroup() {
+			return // The only node that knows has lost its messaging daemon, and could not tell the others.
+		}
 		for _, c := range present {
 			if c.m != m && !(c.running() && c.m.allDaemonsRunning() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
 				return
