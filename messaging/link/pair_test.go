@@ -175,6 +175,19 @@ func TestDeadLinkIsAvoidedBeforeItIsDeclaredDown(t *testing.T) {
 	})
 }
 
+func TestVitalPacketsUseAllLinksEvenWithoutSignsOfLoss(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		p := newPair(t, DefaultConfig(time.Second), 2, rapid.Uint64().Draw(t, "seed"))
+		p.run(10 * time.Second)
+		if links := p.cores[0].Choose(2, true, false); len(links) != 1 {
+			t.Fatalf("a token uses the links %v, want one", links)
+		}
+		if links := p.cores[0].Choose(2, true, true); !slices.Equal(links, []int{0, 1}) {
+			t.Fatalf("a retransmitted token uses the links %v, want both", links)
+		}
+	})
+}
+
 func FuzzBeat(f *testing.F) {
 	f.Add(Beat{Hears: true, Probe: true, Seq: 7, Size: 1500, Stamp: 1}.Append(nil))
 	f.Add(Beat{Well: true, Ack: 9000, Echo: 1<<32 - 1}.Append(nil))

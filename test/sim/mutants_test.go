@@ -35,10 +35,12 @@ type plan struct {
 
 // plans maps mutant names to their plans.
 var plans = map[string]plan{
-	"a lost token is resent on the same link only":        {links: "1"},
+	"a lost token is resent on the same link only":        {pkg: "../../messaging/link"},
 	"tokens use only one link despite link trouble":       {links: "1"},
-	"a silent link is used until it is down":              {links: "1"},
+	"a silent link is used until it is down":              {pkg: "../../messaging/link"},
 	"a silent device stalls synchronization":              {pkg: "../../messaging/engine"},
+	"recovery messages are stored by their flag":          {pkg: "../../messaging/totem"},
+	"a slot outside of the window is used":                {pkg: "../../messaging/totem"},
 	"two_node has no effect":                              {kind: "two_node"},
 	"wait_for_all has no effect":                          {kind: "plain"},
 	"each half has the tie breaker":                       {kind: "auto_tie_breaker"},
@@ -61,13 +63,13 @@ var plans = map[string]plan{
 	"leases of lost nodes are not waited for":             {kind: "plain+lease"},
 	"a lease runs from the last token":                    {kind: "plain+lease"},
 	"an intermediate ring ends the lease wait":            {pkg: "../../messaging/quorum"},
-	"tokens of the next ring renew a view":                {kind: "auto_tie_breaker+lease"},
+	"tokens of the next ring renew a view":                {pkg: "../../messaging/quorum"},
 	"each node has one vote":                              {kind: "votes"},
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// defaultTests selects the tests that run for a mutant by default.
-const defaultTests = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
+// defaultTests are run in this order until one fails. The second can take very long with a mutant that slows the ring down.
+var defaultTests = []string{"^TestRings$", "^TestRingRecoversFromEveryPacketLoss$"}
 
 // diskVoteTest selects the simulation of nodes that share a quorum disk.
 const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
@@ -81,10 +83,10 @@ var mutants = []mutant{
 	{"a token of any ring is accepted", "token.go", "|| t.Ring != c.ring {", "{", "", ""},
 	{"aru only rises", "token.go", "s.aru < t.Aru || t.AruAddr == c.self", "t.AruAddr == c.self", "", ""},
 	{"messages are released when sent", "token.go", "s.release(min(t.Aru, c.lastAru, s.delivered))", "s.release(s.delivered)", "", ""},
-	{"requests are not served", "token.go", "case s.has(seq) && sent < allowed:", "case s.has(seq) && sent < 0:", "", "^TestRings$"},
+	{"requests are not served", "token.go", "case s.has(seq) && sent < allowed:", "case s.has(seq) && sent < 0:", "", ""},
 	{"delivery skips gaps", "submit.go", "for c.cur.delivered < c.cur.aru {", "for c.cur.delivered < c.cur.high {\nif !c.cur.has(c.cur.delivered+1) {\nc.cur.delivered++\ncontinue\n}", "total order", ""},
 	{"old messages are accepted in commit", "submit.go", "(c.state == Operational || c.state == Gather)", "true", "virtual synchrony", ""},
-	{"messages do not wait for the synchronization", "recovery.go", "c.waitSync = c.cfg.HoldForSync", "c.waitSync = false", "synchronization first", ""},
+	{"messages do not wait for the synchronization", "recovery.go", "c.waitSync = c.cfg.HoldForSync", "c.waitSync = false", "only corrupt sync messages are refused", ""},
 	{"old messages are not retransmitted", "recovery.go", "if seq > lower && low < high {", "if false {", "virtual synchrony", ""},
 	{"one message too few is retransmitted", "recovery.go", "max(low, c.cur.released) + 1; seq", "max(low, c.cur.released) + 2; seq", "virtual synchrony", ""},
 	{"a lower member is assumed to have every message", "recovery.go", "lower = max(lower, m.Aru)", "lower = max(lower, m.High)", "virtual synchrony", ""},
@@ -106,7 +108,7 @@ var mutants = []mutant{
 	{"every fragment has the data of the first", "pack/pack.go", "msg[q.offset:q.offset+n]...", "msg[:n]...", "no creation", ""},
 	{"a message is delivered when it is sent", "submit.go", "s.put(seq, packet, c.self, m.Recovery)", "if s.put(seq, packet, c.self, m.Recovery); c.state == Operational {\nc.deliver(s.ring, s.at(seq))\n}", "", ""},
 	// Bugs that corosync has or used to have.
-	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", ""},
+	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", "^TestNewMessageDuringRecoveryIsStoredForTheNewRing$"},
 	{"counters change before the duplicate check", "token.go", "	if t.TokenSeq <= c.tokenSeq {", "	c.acceptToken(t)\n	if t.TokenSeq <= c.tokenSeq {", "", "^TestDuplicatesDoNotDisturbAnIdleRing$"},
 	{"recovery accepts the commit token of any ring", "commit.go", "case c.state == Recovery && full && ct.Ring == c.ring && members[0] == c.self &&\n\t\tct.TokenSeq >= c.lastCommitSeq && !c.originated:", "case c.state == Recovery && full && !c.originated:", "", ""},
 	{"a count is not checked", "wire/order.go", "	if len(b) != tokenFixed+8*int(n) {", "	if false {", "", "^TestMalformedPacketsCauseNoPanicOrMemoryGrowth$"},
@@ -117,7 +119,7 @@ var mutants = []mutant{
 	{"synchronization waits for an invalid sync message", "cpg/cpg.go", "	return []Action{&Refused{Node: from, Why: why}}", "	return []Action{&Refused{Node: from, Why: why}}[:0]", "", ""},
 
 	{"a ring is agreed to before its number is durable", "core.go", "	if seq <= c.durable {", "	if true {", "ring number durable", ""},
-	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", ""},
+	{"a slot outside of the window is used", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {", "if seq <= s.released {", "", "^TestMessageSetDoesNotConfuseMessagesThatShareASlot$"},
 	{"a node ignores the window", "flow.go", "max(min(most, cfg.Window-int(t.Fcc)), 0)", "most", "window", ""},
 	{"the retransmit flag stays", "recovery.go", "t.Retransmit, c.setRetrans = false, false", "c.setRetrans = false", "one ring after the faults", ""},
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
@@ -127,9 +129,9 @@ var mutants = []mutant{
 	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestNodeWithTwoBrokenLinksIsTheOnlyLoss$"},
 	{"an accusation of dead nodes stays in doubt", "clique.go", "accused = accused.filter(c.consensus.has)", "_ = accused", "", "^TestDeadNodesAreRemovedWithoutWaitingForConsensus$"},
 	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
-	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "links keep the ring", ""},
+	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "", "^TestVitalPacketsUseAllLinksEvenWithoutSignsOfLoss$"},
 	{"tokens use only one link despite link trouble", "link/route.go", "vital || token && ps != nil && !ps.sure", "vital && ps != nil", "links keep the ring", ""},
-	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "links keep the ring", ""},
+	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "", "^TestDeadLinkIsAvoidedBeforeItIsDeclaredDown$"},
 	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.isFresh(h.counter) {", "	if false {", "", "^TestReplayedPacketsAreRejected$"},
 	{"packets from before the start are accepted", "auth/hello.go", "		s.win.rejectEarlier()\n", "", "", "^TestReplayedPacketsAreRejected$"},
 	{"partitioned members stay in their groups", "cpg/cpg.go", "	c.trans = setOf(members)\n	if !c.syncing {", "	c.trans = setOf(members)\n	if false {", "virtual synchrony of groups", ""},
@@ -138,7 +140,7 @@ var mutants = []mutant{
 	{"the members of a new node are not added", "cpg/cpg.go", "			c.add(id, l.pid, l.group)\n			joined", "			joined", "", ""},
 	// Bugs in the quorum options.
 	{"a silent device stalls synchronization", "engine/device.go", "if a.needsDevice && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
-	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false {", "two_node", ""},
+	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false && nodes <= 2 {", "two_node", ""},
 	{"wait_for_all has no effect", "quorum/memory.go", "c.wfa = c.cfg.WaitForAll && waits", "c.wfa = false", "wait for all", ""},
 	{"each half has the tie breaker", "quorum/rule.go", " && slices.Contains(c.members, r.Tie) && c.nodes[r.Tie].info.isInformed()", "", "auto_tie_breaker", ""},
 	{"the tie breaker is always the lowest", "quorum/rule.go", "return slices.Max(c.members)", "return slices.Min(c.members)", "auto_tie_breaker", ""},
@@ -156,7 +158,7 @@ var mutants = []mutant{
 	{"the device's vote outlives its ring", "quorum/quorum.go", "	c.device &^= FlagDeviceCast\n	c.between = true", "	c.between = true", "one side has the device's vote", ""},
 	{"a vote for the next ring counts in the previous one", "quorum/quorum.go", "	if c.between && gained {", "	if false && gained {", "one quorate side", ""},
 	{"a withdrawn vote is announced", "quorum/quorum.go", "(c.device | FlagDeviceAlive) &^ FlagDeviceCast", "c.device | FlagDeviceAlive", "one side has the device's vote", ""},
-	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.sent.holds && !slices.Contains(k.winners, cl.node) {", "if false {", "one side has the device's vote", ""},
+	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.sent.holds && !slices.Contains(k.winners, cl.node) {", "if false && cl.sent.holds {", "one side has the device's vote", ""},
 	{"a silent client is assumed to have dropped the vote", "qnetd/core.go", "if !orderly && cl.sent.holds {", "if false {", "one side has the device's vote", ""},
 	{"an even split has no winner", "qnetd/decide.go", "		case n == configured:\n", "		case false:\n", "the device decides", ""},
 	{"lms picks no winner", "qnetd/decide.go", "		best = lastManStanding(k, parts)\n", "		_ = lastManStanding(k, parts)\n", "the device decides", ""},
@@ -166,7 +168,7 @@ var mutants = []mutant{
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
 	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangesDoNotShortenWaitForLeaseExpiry$"},
-	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "lease", ""},
+	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "", "^TestNextRingDoesNotRenewLeaseOnLateQuorumView$"},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++", "			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
 
@@ -211,9 +213,20 @@ func (m *mutant) test(t *testing.T) {
 		p.pkg = "../../messaging/quorum"
 	}
 	bin := testkit.Plant(t, cmp.Or(p.pkg, "."), filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
-	run := exec.CommandContext(t.Context(), bin, "-test.run", cmp.Or(m.run, defaultTests), "-test.timeout", "20m")
-	run.Env = append(os.Environ(), "QUORATE_SIM_FIRST=0", "QUORATE_SIM_SEEDS="+mutantSeeds, "QUORATE_SIM_TRACE=", "QUORATE_SIM_FAILFAST=1", "QUORATE_SIM_DEPTH=5", "QUORATE_SIM_QUORUM="+p.kind, "QUORATE_SIM_LINKS="+p.links, "QUORATE_SEEDS="+mutantSeeds)
-	out, err := run.CombinedOutput()
+	tests := defaultTests
+	if m.run != "" {
+		tests = []string{m.run}
+	}
+	var out []byte
+	var err error
+	for _, pattern := range tests {
+		run := exec.CommandContext(t.Context(), bin, "-test.run", pattern, "-test.timeout", "5m")
+		run.Dir = t.TempDir() // A failed property test saves its input in the working directory.
+		run.Env = append(os.Environ(), "QUORATE_SIM_FIRST=0", "QUORATE_SIM_SEEDS="+mutantSeeds, "QUORATE_SIM_TRACE=", "QUORATE_SIM_FAILFAST=1", "QUORATE_SIM_DEPTH=5", "QUORATE_SIM_QUORUM="+p.kind, "QUORATE_SIM_LINKS="+p.links, "QUORATE_SEEDS="+mutantSeeds)
+		if out, err = run.CombinedOutput(); err != nil {
+			break
+		}
+	}
 	switch {
 	case strings.Contains(string(out), "test timed out"):
 		t.Error("the tests timed out, so the result is inconclusive")
