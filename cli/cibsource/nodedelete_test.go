@@ -19,3 +19,20 @@ func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 		}
 	}
 }
+
+// A node that stops its stack in maintenance mode is not unclean, but its services keep running.
+func TestNodeThatLeftServicesRunningIsNotDeletedWithoutConfirmation(t *testing.T) {
+	for agent, refuses := range map[string]bool{`class="lsb" type="web"`: true, `class="stonith" type="fence_pdu"`: false} {
+		store := storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+
+			`<nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`+
+			`<nodes><node id="1" uname="node1"/></nodes><resources><primitive id="r" `+agent+`/></resources></configuration>`+
+			`<status><node_state id="1" uname="node1" in_ccm="false" crmd="offline" join="down" expected="down">`+
+			`<lrm id="1"><lrm_resources><lrm_resource id="r" `+agent+`>`+
+			`<lrm_rsc_op id="r_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"/>`+
+			`</lrm_resource></lrm_resources></lrm></node_state></status>`)
+		out, _ := runOn(t, &startingDaemon{Store: store, outdated: store}, "crm node delete node1", "")
+		if strings.Contains(out, "has not been fenced") != refuses {
+			t.Errorf("with %s, the output is %q", agent, out)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/crm/config"
+	"github.com/quorate/quorate/cli/crm/setup"
 	"github.com/quorate/quorate/internal/nearest"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -282,7 +283,8 @@ func deleteNode(ctx context.Context, sh *shell, args []string) error {
 	case n == nil:
 	case n.Online:
 		return fmt.Errorf("node %s is active; stop the cluster there first", args[0])
-	case n.Unclean && c.Options.FencingEnabled && !sh.confirm("%s has not been fenced. If it still runs resources, data may be lost. Is it down", n.Name):
+	case setup.RemovalSkipsFencing(c, n) &&
+		!sh.confirm("%s has not been fenced. If it still runs resources, data may be lost. Is it down", n.Name):
 		return fmt.Errorf("node %s has not been fenced and may still run resources; make sure that it is off, then use 'crm -F'", n.Name)
 	}
 	return sh.runTool(ctx, "crm_node", "--force", "-R", args[0])

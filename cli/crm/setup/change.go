@@ -15,8 +15,8 @@ import (
 )
 
 // Remove returns a plan that removes a node from the cluster. The force option is required
-// if the node is the last one, if it is unreachable, or if the cluster would lose quorum
-// without it.
+// if the node is the last one, if it is unreachable, if it may still run resources after its
+// stack has stopped, or if the cluster would lose quorum without it.
 func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -58,6 +58,9 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	if left := len(r.hosts) - len(r.stopped); running && len(r.stopped) > 0 && 2*left <= len(r.hosts)+1 && !force {
 		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force",
 			name, strings.Join(r.stopped, ", "))
+	}
+	if !force {
+		stop = append(stop, c.checkVacatedStep(via, name))
 	}
 	drop, err := c.editConfStep(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
 	forget := Step{

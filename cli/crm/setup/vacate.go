@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// RemovalSkipsFencing reports whether a node may still run resources that the cluster would start elsewhere, without
+// fencing the node, once the node is removed. That is true of a lost node, and of a node that has left its resources
+// running because they were in maintenance or unmanaged. Fence devices do not count, because they have no process.
+func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
+	isService := func(r *status.Resource) bool { return r == nil || !r.Is(status.FenceDevice) }
+	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }
+	return c.Options.FencingEnabled &&
+		(n.Unclean || slices.ContainsFunc(n.Running, isService) || slices.ContainsFunc(n.Unprobed, namesService))
+}
+
+// checkVacatedStep returns a step that fails if the named node may still run resources. It reads the CIB on the host via.
+func (c Cluster) checkVacatedStep(via, name string) Step {
+	check := func(ctx context.Context, host string) error {
+		out, err := c.Fleet.Output(ctx, host, "cibadmin", "--query")
+		if err != nil {
+			return err
+		}
+		root, err := document.Parse([]byte(out))
+		if err != nil {
+			return fmt.Errorf("cannot read the CIB: %w", err)
+		}
+		cluster, err := status.Unpack(root, status.Settings{Now: time.Now()})
+		if err != nil {
+			return fmt.Errorf("cannot read the CIB: %w", err)
+		}
+		if n := cluster.FindNode(name); n != nil && RemovalSkipsFencing(cluster, n) {
+			return fmt.Errorf("%s may still run resources: let the cluster manage them again, or make sure that they "+
+				"are stopped and use --force", name)
+		}
+		return nil
+	}
+	return Step{what: "check that " + name + " runs no resources", nodes: []string{via}, do: check}
+}
