@@ -13,7 +13,7 @@ type Cause string
 const (
 	// TimedOut means that the device did not answer in time. The next level is tried first.
 	TimedOut Cause = "timeout"
-	// NotItsTarget means that the device cannot fence the target, so no other node tries it.
+	// NotItsTarget means that the device cannot fence the target from this node. The next level is tried first.
 	NotItsTarget Cause = "not its target"
 	// OnTargetOnly means that only the target can run the action, for example to register its key with a disk.
 	OnTargetOnly Cause = "on target only"

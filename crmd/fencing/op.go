@@ -18,6 +18,11 @@ type step struct {
 	onTarget bool // only the target can run the step
 }
 
+// needsEvidence reports whether the step relies on the target to reset itself.
+func (s *step) needsEvidence() bool {
+	return s.device.Agent == WatchdogAgent || SendsPills(s.device.Agent)
+}
+
 // A level is a list of steps that all have to succeed.
 type level struct {
 	steps  []step
@@ -147,12 +152,11 @@ func (l *level) advance() {
 // would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
 	const self = 3
-	needsEvidence := st.device.Agent == WatchdogAgent || SendsPills(st.device.Agent)
 	rank := func(r Runner) int {
 		switch {
 		case strings.EqualFold(r.Name, target):
 			return self
-		case needsEvidence && r.SkipsRecords:
+		case st.needsEvidence() && r.SkipsRecords:
 			return 2
 		case st.device.Active[r.Name]:
 			return 0
@@ -194,12 +198,13 @@ func (o *op) recordAnswer(a Answer) {
 	case TimedOut:
 		o.postponeLevel()
 	case NotItsTarget:
-		// Skip an unfencing device that does not know the target, because the target does not need
-		// that device.
-		if st.device.Unfences && st.action == "on" {
-			l.advance()
-		} else {
-			o.skipStep()
+		switch {
+		case st.device.Unfences && st.action == "on":
+			l.advance() // The target does not need an unfencing device that does not know it.
+		case st.needsEvidence():
+			o.skipStep() // The next node might not check the evidence.
+		default:
+			o.postponeLevel()
 		}
 	case OnTargetOnly:
 		st.onTarget = true
@@ -222,8 +227,8 @@ func (o *op) recordFailure(a Answer) {
 	}
 }
 
-// postponeLevel moves the current level to the end of the queue after its device has timed out.
-// The device might hang just as long on another node, whereas the next level may work at once.
+// postponeLevel moves the current level to the end of the queue after its device has timed out, or has not
+// recognized the target. The device will probably do the same on another node, whereas the next level may work at once.
 func (o *op) postponeLevel() {
 	l := o.levels[0]
 	if l.currentStep().lenient {
