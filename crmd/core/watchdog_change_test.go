@@ -49,3 +49,20 @@ func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
 	c.runFor(time.Minute)
 	wantTimeout(10 * time.Second)
 }
+
+// A node that is being fenced no longer feeds its watchdog, so it never applies a new timeout. It must keep its record,
+// because the other nodes could not confirm the reset without it.
+func TestWatchdogFencingCompletesIfTheTimeoutChangesMeanwhile(t *testing.T) {
+	for _, timeout := range []string{"10s", "4s", "30s"} {
+		t.Run(timeout, func(t *testing.T) {
+			c := armedCluster(t, watchdogConfig())
+			c.pinToNode3()
+			c.failures["r0 stop node3"] = 1
+			c.setAttr("node3", "standby", "on")
+			c.runFor(2 * time.Second)
+			c.setClusterOption("stonith-watchdog-timeout", timeout)
+			c.waitFor("reset", 5*time.Second, func() bool { return c.resets == 1 })
+			c.waitFor("recovery", 2*time.Minute, c.allRunning)
+		})
+	}
+}

@@ -132,11 +132,11 @@ func (l *Node) isArmed() bool {
 
 // wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have. The record
 // is retracted before a timeout change, because the executor disarms a watchdog that rejects the new timeout. The
-// timeout change is postponed while another partition could miss the retraction (see [Node.mayHaveDeviceRival]), so
-// that the node can still be fenced with its old timeout.
+// timeout change is postponed while the node is being fenced, or another partition could miss the retraction (see
+// [Node.mayHaveDeviceRival]), so that the node can still be fenced with its old timeout.
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
-	changesTimeout := w.armed > 0 && w.armed != timeout && !l.mayHaveDeviceRival()
+	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveDeviceRival()
 	switch {
 	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted
