@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/quorate/quorate/agents"
@@ -46,6 +47,9 @@ func markOfNode(dir string) string {
 // killLeftOvers kills the agents that a crashed executor left running, including agents
 // that had been started but not yet recorded in the journal. It does not kill services
 // that the agents started.
+//
+// The agents are killed in parallel, because each unkillable one causes a wait. The controller cannot feed the
+// watchdog until the executor has started.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
@@ -55,20 +59,28 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	maps.Copy(origins, old.Origins)
 	left := slices.AppendSeq(slices.Clone(old.Running), maps.Keys(origins))
 	slices.SortFunc(left, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })
-	for _, p := range slices.Compact(left) {
+	left = slices.Compact(left)
+	var kills sync.WaitGroup
+	for _, p := range left {
 		origin, known := origins[p]
 		if !known {
 			origin.Changes = old.Unsettled()
+			origins[p] = origin
 		}
 		// An agent usually dies of SIGPIPE when the executor crashes, but its children could still complete
 		// the operation. Kill them only if the run is known to be unfinished, because the children of a
 		// finished run may be the service itself. If the journal has a gap, that cannot be known.
 		interrupted := origin.Run != 0 && len(origin.Changes) > 0 && !old.Gap
-		if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
-			e.cfg.Log.Warn("killed an agent that the previous executor left running", "pid", p.PID)
-		}
+		kills.Go(func() {
+			if exec.KillLeftOver(p) || interrupted && exec.KillOrphans(p, mark) {
+				e.cfg.Log.Warn("killed an agent that the previous executor left running", "pid", p.PID)
+			}
+		})
+	}
+	kills.Wait()
+	for _, p := range left {
 		if exec.GroupSurvives(p) {
-			e.blockLeftOver(p, origin.Changes)
+			e.blockLeftOver(p, origins[p].Changes)
 		}
 	}
 	if n := len(old.Once); n > 0 {

@@ -154,3 +154,31 @@ func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 		}
 	}
 }
+
+// The controller cannot feed the watchdog until a new executor has started. That start must not take longer with each
+// unkillable agent that a crashed executor left behind.
+func TestUnkillableAgentsDelayTheStartOnlyOnce(t *testing.T) {
+	if !inMountNamespace(t) {
+		return
+	}
+	const agents, waitForOne = 6, 2 * time.Second
+	dir := t.TempDir()
+	installAgent(t, dir, "Dir", "#!/bin/sh\ntest -d \"$OCF_RESKEY_dir\"\n")
+	cfg := config(t, ocf.New(ocf.Config{Dirs: []string{dir}, Env: os.Environ()}))
+	cfg.Queue = queue.DefaultConfig(agents)
+	old := open(t, cfg)
+	for i := range agents {
+		hung, accept := mountHungFilesystem(t)
+		if _, err := old.Execute(t.Context(), dirOp(fmt.Sprint("share", i), "monitor", hung, time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		accept()
+	}
+	next := cfg
+	_ = old.runInLoop(t.Context(), func() { next.Dir = copyJournal(t, cfg.Dir, func(l string) string { return l }) })
+	began := time.Now()
+	open(t, next)
+	if took := time.Since(began); took > agents*waitForOne/2 {
+		t.Errorf("the executor took %v to start", took)
+	}
+}
