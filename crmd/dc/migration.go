@@ -186,10 +186,15 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 // targetHistoryMayMislead reports whether the history on the target of a migration may only seem newer than the
 // migration, while the target still expects the resource. Only timestamps can order the operations of two DCs, and a
 // clock may have been set back.
+//
+// A target that has shut down is exempt. It cannot be probed, so the doubt would get it fenced.
 func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
+	if n := s.Peers.ByUUID(uuid); n != nil && s.Record(n).ExpectedDown() {
+		return false
+	}
 	last := history.Last(s.HistoryOf(uuid, m.resource))
-	return last != nil && status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.listsAsActive(uuid, m.resource)
+	return last != nil && status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.expectsArrival(uuid, m.resource)
 }
 
 // haveSameDC reports whether one DC has ordered both operations.
@@ -199,11 +204,11 @@ func haveSameDC(a, b *etree.Element) bool {
 	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
 }
 
-// listsAsActive reports whether a node lists a resource as possibly active, as the target of a migration does until the
-// resource has arrived.
-func (s *nodeStates) listsAsActive(uuid, resource string) bool {
+// expectsArrival reports whether a node lists a resource as possibly active without naming its agent, as the target of a
+// migration does until the resource has arrived. An entry with an agent proves nothing, because it outlasts a stop.
+func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
-	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource })
+	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })
 }
 
 // reprobeTargets makes the scheduler probe the target of each interrupted migration after the migration's source has

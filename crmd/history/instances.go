@@ -26,6 +26,9 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 // until it has been seen active here. A stop does not remove it, because the resource can arrive after that stop.
 func (n *Node) ExpectArrival(id string) { n.arriving[id] = true }
 
+// ExpectsArrival reports whether a migration to this node was ordered, and the resource has not been seen active since.
+func (n *Node) ExpectsArrival(id string) bool { return n.arriving[id] }
+
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for
 // example because an older release has left it running.

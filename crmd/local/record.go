@@ -256,6 +256,7 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 // writeResult adds a result to the local history and to the CIB.
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
+	wasExpected := l.history.ExpectsArrival(res.Op.Resource)
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	for _, e := range records {
 		if history.IsPending(e) && res.Op.Interval == 0 {
@@ -270,6 +271,9 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
 	}, then)
+	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
+		l.listActive() // Otherwise a later DC would take the migration for an unfinished one.
+	}
 }
 
 // longestTimeout returns the longest timeout, including any start delay, among op and the one-shot operations that op
