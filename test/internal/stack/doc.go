@@ -26,8 +26,8 @@
 // # Scenarios
 //
 // [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
-// scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing. A
-// scenario is written as text:
+// scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
+// and [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
@@ -119,6 +119,7 @@
 //	go test ./test/internal/stack -run Random -timeout 0 -seeds 50000 -first 1
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
 //	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing
+//	go test ./test/internal/stack -run Replay -replay routine:1234   # a seed of GenerateRoutine
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for
