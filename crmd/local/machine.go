@@ -57,6 +57,8 @@ type machine struct {
 
 	// mayWriteHistory reports whether this history may be written to the CIB now.
 	mayWriteHistory func() bool
+	// mayLackDisks reports whether a resource needs disks from which this machine may have been cut off.
+	mayLackDisks func(rsc string) bool
 	// deferResult is called with each result, and returns true if it has kept the result to
 	// record it later. afterRecord is called after a result was recorded. Both may be nil.
 	deferResult func(lrmd.Result) bool
@@ -82,6 +84,8 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		answers:     map[step.Token]func(error, int){},
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
+
+		mayLackDisks: func(string) bool { return false },
 	}
 	return l
 }

@@ -67,6 +67,7 @@ func New(c *view.Cluster) *Node {
 	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
 	l.access.inDoubt = true      // The node may have been cut off before this controller started.
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
+	l.mayLackDisks = func(rsc string) bool { return l.whyNoAccess(rsc) != "" }
 	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
 }

@@ -60,12 +60,12 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 // mayRepeat reports whether an operation may be run again. An operation is not repeated if
 // a later one has been requested for the same resource. A newly started controller repeats
 // only stops and probes, because it does not know the earlier requests or what other nodes
-// have started.
+// have started. A start or promotion needs quorum and the disks, because another node may have taken the resource over.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
 		return op.Action == "stop" || op.Action == "monitor"
-	case last != key, l.lacksQuorum() && (op.Action == "start" || op.Action == "promote"):
+	case last != key, isActivating(op.Action) && (l.lacksQuorum() || l.mayLackDisks(op.Resource)):
 		return false
 	}
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
