@@ -93,3 +93,25 @@ func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	order(probe, r.s.fenceOp(n, "on", true, "", false), relOrdered)
 	r.s.unfence(nil, n, "required by "+r.ID)
 }
+
+// breakUnfencingCycles lets a probe run before the unfencing of its node if that unfencing waits for the probe. This
+// happens if a resource has to stop before the unfencing, and one of its dependents has not been probed: the stop waits
+// for the probe, because the dependent may be active. Pacemaker leaves this cycle in the graph.
+func (s *scheduler) breakUnfencingCycles() {
+	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, n := range s.nodes {
+		unfencing := s.singletons["stonith-"+n.Name+"-on"]
+		if unfencing == nil {
+			continue
+		}
+		for a := range s.predecessors(unfencing) { // any order: the orderings are independent of each other
+			for _, in := range a.before {
+				if in.action == unfencing && a.isProbe() {
+					in.rel = 0
+				}
+			}
+		}
+	}
+}

@@ -120,6 +120,7 @@ func (s *scheduler) applyOrderings() {
 	s.dropInvalidOrderings()
 	s.breakConnectionCycles()
 	s.connectBeforeProbing()
+	s.breakUnfencingCycles()
 }
 
 // findByTask returns the resource's actions that have the same task and interval as an action key.

@@ -99,3 +99,23 @@ node n2 transient.unfenced=` + unfenced + " transient.master-db=100\n" + storage
 		}
 	}
 }
+
+// The stop of "base" waits for the probe of its dependent, and the unfencing waits for that stop.
+func TestUnprobedDependentDoesNotBlockUnfencing(t *testing.T) {
+	root, err := terse.CIB(`option dc-version=2.1.5-quorate
+node n1
+` + storageDevice + `
+group g
+  primitive base
+  primitive app
+ran n1 base start`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, root = runTransition(t, root)
+	if !slices.ContainsFunc(slices.Collect(document.All(root, "lrm_rsc_op")), func(op *etree.Element) bool {
+		return document.Get(op, "operation_key") == "app_start_0"
+	}) {
+		t.Error("the transition has not started app")
+	}
+}
