@@ -20,7 +20,9 @@ import (
 )
 
 func newFencer(c *view.Cluster) *fencer {
-	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), unfenceIDs: map[string]string{}}
+	f := &fencer{
+		Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), unfenceIDs: map[string]string{}, overtaken: overtakenFencings{},
+	}
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	f.coordinator.DevicesOn = f.Devices
@@ -132,10 +134,18 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		f.transitions.skipAction(a)
 		return
 	}
+	if wait := f.overtaken.pause(target, f.Now.Mono); wait > 0 && action != "on" && n != nil && !n.Online() {
+		f.Log(step.Warn, "delaying fencing because the node boots faster than its fence device acts", "target", target, "wait", wait)
+		f.retryAfter(max(wait, minRecheckDelay))
+		f.transitions.skipAction(a)
+		return
+	}
 	f.Log(step.Warn, "Requesting fencing ("+action+") targeting node "+target, "action", a.ID)
 	id := f.Cfg.NewID()
 	if action == "on" {
 		f.unfenceIDs[strings.ToLower(target)] = id
+	} else {
+		f.overtaken.noteRequest(target, f.Now.Mono)
 	}
 	f.startFencing(fencing.Request{
 		ID: id, Target: target, Action: action, Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
@@ -324,6 +334,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	if n == nil && !e.Back {
 		f.onNonPeerFenced(e)
 		return
+	}
+	if e.Back {
+		f.overtaken.noteLateResult(e.Target, f.Now.Mono)
 	}
 	if e.Back || !f.Record(n).Is(nodes.Unconfirmed, nodes.Fenced, nodes.CutOff) {
 		f.onInconclusiveFencing(e)

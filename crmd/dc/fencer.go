@@ -34,6 +34,7 @@ type fencer struct {
 	cutOffTargets []string          // nodes whose storage access an unfinished fencing has already revoked
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
+	overtaken     overtakenFencings
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -89,6 +90,7 @@ func (f *fencer) notePlan(g *graph.Graph) {
 			}
 		}
 	}
+	f.overtaken.keepOnly(func(target string) bool { return f.planned[target] || f.coordinator.TakesDown(target) })
 	if f.Speakers.Version() >= wire.RecallSince {
 		for _, r := range f.coordinator.RecallUnplanned(f.eligibleRunners()) {
 			f.Send(&wire.Message{FenceRecall: &wire.FenceRecall{ID: r.ID, Why: r.Why}})
