@@ -60,6 +60,17 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 	}
 }
 
+// guestMonitorTimeout is the default timeout for the monitor of a guest's connection.
+const guestMonitorTimeout = 30 * time.Second
+
+// noteEndOf counts a failure of the container if a session ends after its guest has been silent for the whole timeout of
+// the connection's monitor. The controller detects that failure by itself, so no executor reports it.
+func (rc *recovery) noteEndOf(s *session) {
+	if s != nil && s.to.remote.container != "" && s.heard > 0 && s.c.w.now >= s.heard+guestMonitorTimeout {
+		rc.failed(s.c.m, s.c.w.cfg.resource(s.to.remote.container), lrmd.Op{Interval: guestMonitorTimeout})
+	}
+}
+
 func (rc *recovery) stopRequested(m *machine) { rc.stopping = append(rc.stopping, m) }
 
 // noteNewWork records an event that the cluster may have to react to. It restarts the recovery
@@ -320,12 +331,25 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	if r.first != nil && (!w.isRunning(r.first, able, nil) || rc.setting(r.first.name+"-target-role") == "Stopped") {
 		return ""
 	}
+	if w.runsInCompetingHalf(r, able) {
+		return ""
+	}
 	for _, m := range able {
 		if w.isEligible(m, r) && (!r.beside || w.isRunning(r.first, able, m)) && !w.mayBeUnpromotable(r, able) {
 			return "a resource is not started"
 		}
 	}
 	return ""
+}
+
+// runsInCompetingHalf reports whether the resource runs in the other half of a two-node split without fencing, and that
+// half holds a remote node. Both halves have quorum and nothing decides between them, so they take the remote node from
+// each other, and stop what the other one has started there.
+func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
+	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
+		holder := far.managingNode()
+		return far.isHealthy() && !slices.Contains(able, holder) && w.isRunning(r, []*machine{holder}, nil)
+	})
 }
 
 // isRunning reports whether the resource is running. A promotable resource must also be promoted.

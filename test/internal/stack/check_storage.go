@@ -130,23 +130,7 @@ func (w *world) waitsForUnfencing(able []*machine) bool {
 	broken := slices.ContainsFunc(w.cfg.devices, func(d *device) bool { return d.circuit.isStorage() && d.isBroken(w.now) })
 	alone := w.cfg.hasStorage() && w.cfg.twoNode() && len(able) == 1
 	return slices.ContainsFunc(able, func(m *machine) bool {
-		return (broken || showsAbandonedUnfencing(able[0], m)) && showsFencingFailure(able[0], m, errDevice.Error()) ||
+		return (broken || hasGivenUpUnfencing(able, m)) && showsFencingFailure(able[0], m, errDevice.Error()) ||
 			alone && showsFencingFailure(able[0], m, "is absent and may have fenced")
 	})
-}
-
-// showsAbandonedUnfencing reports whether the fencing history of the node "on" ends with so many failed unfencings
-// of the target that the cluster has stopped trying.
-func showsAbandonedUnfencing(on, target *machine) bool {
-	const maxAttempts = 10 // the default of stonith-max-attempts
-	failed := 0
-	for _, e := range on.controller.core.FenceHistory(target.name) {
-		if e.Action == "on" && e.State != fencing.StateFailed {
-			break
-		}
-		if e.Action == "on" {
-			failed++
-		}
-	}
-	return failed >= maxAttempts
 }

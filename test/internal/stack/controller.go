@@ -60,6 +60,8 @@ func startController(p *process) *controller {
 		calls:    1 << 40,
 	}
 	c.writer = writer{c: c, run: p.w.newID()}
+	p.m.noteControllerChange()
+	p.onExit(p.m.noteControllerChange)
 	c.connect(messagingDaemon, 0, func() {
 		cfg := view.DefaultConfig(c.m.id, c.m.name, c.w.newID)
 		cfg.Cluster, cfg.NodeLimit = "stack", 2*c.m.cpus
@@ -298,6 +300,7 @@ func (c *controller) delegateAction(a step.Action) {
 	case step.Attach:
 		c.attach(a)
 	case step.Detach:
+		c.w.recovery.noteEndOf(c.sessions[a.On])
 		delete(c.sessions, a.On)
 	case step.Execute:
 		c.execute(a)

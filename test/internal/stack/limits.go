@@ -17,6 +17,7 @@ import (
 // Each of these values of [Failure.Limit] stands for one entry under "Known limits".
 const (
 	limitRestartAfterAbandon = "a member whose fencing was abandoned can be unfenced although no device acted"
+	limitRestartInSplit      = "a node is unfenced again if its controller restarts between a split and its next join"
 	limitSurplusInstance     = "a healthy clone instance can restart if a node that was cut off returns with a surplus instance"
 	limitFencingLoop         = "with two_node and storage fencing, a node that boots faster than its power strips switch is fenced again and again"
 	limitSecondFencing       = "a fencing that uses storage or several devices is repeated if partitions merge meanwhile"
@@ -25,6 +26,16 @@ const (
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
 type limitStatus struct {
 	splitEndedAt time.Duration // when the node last returned to a ring from the smaller side of a split
+	// restartedInSplitAt is when a controller last ended or started between a split and the node's next join.
+	restartedInSplitAt time.Duration
+}
+
+// noteControllerChange records that the machine's controller has started or ended.
+func (m *machine) noteControllerChange() {
+	isApart := m.bus != nil && m.bus.ring != nil && !m.w.isMajority(len(m.bus.ring.members))
+	if isApart || m.w.now < m.limits.splitEndedAt+maxJoinTime {
+		m.limits.restartedInSplitAt = m.w.now
+	}
 }
 
 // noteReturns records which nodes return from a split when rings merge.
@@ -45,6 +56,9 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	if r.cloned() && r.maxInstances() < len(m.w.nodes) && m.storage.unfencedAt < m.storage.stoppedAt {
 		return limitSurplusInstance // No unfencing came between the stop and the start.
+	}
+	if m.limits.restartedInSplitAt > startedAt {
+		return limitRestartInSplit
 	}
 	abandoned := func(e crmd.FenceEvent) bool {
 		wasLeft := strings.Contains(e.Reason, "was lost while it ran") || strings.Contains(e.Reason, "for the operation has left")

@@ -291,8 +291,8 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 	if timeout == 0 {
 		return
 	}
-	if m.bus.isWorking() && m.bus.quorate() {
-		m.fencingStatus.armedWithQuorum = true
+	if b := m.bus; b.isWorking() && b.quorate() && m.w.now >= m.fencingStatus.mergedAt+maxJoinTime {
+		m.fencingStatus.armedWithQuorum = true // The node has had the time to join and to record its watchdog.
 	}
 	if m.isHealthy() {
 		m.fencingStatus.leftUnarmed = false

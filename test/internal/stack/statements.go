@@ -14,6 +14,8 @@ import (
 type statements struct {
 	isFenced bool     // the controller has heard of its own fencing
 	gaveUpOn []string // the targets whose fencing has used up stonith-max-attempts, and has not been requested since
+	// gaveUpUnfencing is like gaveUpOn, but lists the targets of unfencings.
+	gaveUpUnfencing []string
 }
 
 func (c *controller) noteLog(a step.Log) {
@@ -23,8 +25,13 @@ func (c *controller) noteLog(a step.Log) {
 	case strings.HasPrefix(a.Msg, "giving up on fencing"):
 		target, _ := a.Attrs[1].(string)
 		s.gaveUpOn = append(s.gaveUpOn, target)
+	case strings.HasPrefix(a.Msg, "unfencing failed") && a.Attrs[3] == false: // will_retry
+		target, _ := a.Attrs[1].(string)
+		s.gaveUpUnfencing = append(s.gaveUpUnfencing, target)
 	case strings.HasPrefix(a.Msg, "Requesting fencing"):
-		s.gaveUpOn = slices.DeleteFunc(s.gaveUpOn, func(target string) bool { return strings.HasSuffix(a.Msg, " "+target) })
+		isRequested := func(target string) bool { return strings.HasSuffix(a.Msg, " "+target) }
+		s.gaveUpOn = slices.DeleteFunc(s.gaveUpOn, isRequested)
+		s.gaveUpUnfencing = slices.DeleteFunc(s.gaveUpUnfencing, isRequested)
 	}
 }
 
@@ -34,4 +41,11 @@ func hasGivenUpFencing(able []*machine, target *machine) bool {
 	dc := target.w.dc()
 	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpOn, target.name) &&
 		showsFencingFailure(dc, target, errDevice.Error())
+}
+
+// hasGivenUpUnfencing reports whether the DC has used up its attempts to unfence the target. The fencing history cannot
+// tell, because an administrator may have cleared the earlier attempts.
+func hasGivenUpUnfencing(able []*machine, target *machine) bool {
+	dc := target.w.dc()
+	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpUnfencing, target.name)
 }
