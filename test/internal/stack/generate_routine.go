@@ -14,7 +14,7 @@ var routineTheme = theme{
 }
 
 // GenerateRoutine returns a scenario of everyday administration: a long series of commands, restarts of daemons and
-// orderly reboots, each of which waits for the end of the previous one. Such a series leaves behind a history of many
+// orderly reboots, each of which waits until the cluster is idle. Such a series leaves behind a history of many
 // operations and DCs. The scenarios of [Generate] are too short for that.
 func GenerateRoutine(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 4)), theme: &routineTheme} //nolint:gosec // a seed must be repeatable
@@ -25,19 +25,19 @@ func GenerateRoutine(seed uint64) Scenario {
 	g.drawResources()
 	g.resource = g.resources[0].text("name", "")
 	for range 4 + g.rng.IntN(9) {
-		g.scenario = append(g.scenario, g.drawRoutineStep(g.word(g.theme.work)).withArg("healed", "yes"))
+		g.scenario = append(g.scenario, g.drawRoutineStep(g.word(g.theme.work)).withArg("healed", g.maybeOneOf(50, "yes")))
 	}
 	return g.scenario
 }
 
 func (g *generator) drawRoutineStep(verb string) Line {
 	l := Line{Verb: verb}
-	target := oneOf(g, "dc", "dc", g.pickTarget(false))
+	target := oneOf(g, "dc", "dc", "host:"+g.resource, g.pickTarget(false))
 	switch verb {
 	case "kill":
 		return l.withArg("node", target).withArg("daemon", g.word(g.theme.daemons))
 	case "shutdown":
-		return l.withArg("node", target).withArg("for", oneOf(g, "500ms", "8s", "20s"))
+		return l.withArg("node", target).withArg("for", oneOf(g, "500ms", "8s", "20s", "1m"))
 	case "standby":
 		return l.withArg("node", g.pickTarget(false)).withArg("for", oneOf(g, "3s", "20s"))
 	case "ban", "disable":
