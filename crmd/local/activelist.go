@@ -6,21 +6,11 @@ package local
 import (
 	"slices"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 )
-
-// listActive writes the list of this node's active resources to the CIB, except for the given ones. Call it before
-// erasing any history. The list makes the scheduler probe those resources even if probes are disabled on this node. It
-// also lets the scheduler stop a resource that is removed from the configuration before it has been probed.
-func (l *machine) listActive(except ...string) {
-	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(except...))
-	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
-}
 
 // unconfigured returns those of the given resources that are not in the configuration. An administrator who cleans up
 // such a resource, usually in maintenance mode, asks the cluster to forget it and leave it running. If the history is

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -274,6 +275,14 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
 		l.listActive() // Otherwise a later DC would take the migration for an unfinished one.
 	}
+}
+
+// listActive writes the list of this node's active resources to the CIB, except for the given ones. Call it before
+// erasing any history. The list makes the scheduler probe those resources even if probes are disabled on this node. It
+// also lets the scheduler stop a resource that is removed from the configuration before it has been probed.
+func (l *machine) listActive(except ...string) {
+	lrm := document.New("lrm", "id", l.uuid, activelist.Attr, l.history.ActiveList(except...))
+	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
 // longestTimeout returns the longest timeout, including any start delay, among op and the one-shot operations that op
