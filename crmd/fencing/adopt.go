@@ -67,8 +67,12 @@ func (c *Coordinator) Adopt(
 // method covers the others. It skips operations that a client requested, because clients repeat their requests.
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
-	if tries := c.log.attemptsOf(e.ID); len(tries) > 0 && req.isFromCluster() {
-		c.awaitRun(m, req, tries[len(tries)-1], levels)
+	tries := c.log.attemptsOf(e.ID)
+	if len(tries) == 0 || !req.isFromCluster() {
+		return
+	}
+	if last := tries[len(tries)-1]; last.answer != nil || m.hasRunner(last.Node) {
+		c.awaitRun(m, req, last, levels)
 	}
 }
 
@@ -85,7 +89,7 @@ func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels f
 		return
 	}
 	succeeded := run.answer != nil && run.answer.OK && !run.isOutdated
-	running := run.answer == nil && m.hasRunner(run.Node)
+	running := run.answer == nil
 	target := c.target(m, req.Target)
 	sameBoot := req.BootID != "" && req.BootID == target.BootID || target.wasUpAt(run.earliest())
 	all := levels(req.Action, req.Target)

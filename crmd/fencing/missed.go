@@ -3,7 +3,10 @@
 
 package fencing
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // NoteMissedQuorum records that other nodes may have had quorum without this node until now. A node that was fenced
 // earlier may have rejoined them unnoticed, so all device runs ordered so far are marked as unreliable.
@@ -25,18 +28,29 @@ func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predat
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
-// firstRunOf returns the first device run of a successful fencing, or the zero value if it is unknown.
+// firstRunOf returns the first device run of a successful fencing, or the zero value if it is unknown. It skips
+// the runs that have been repeated with success, as happens if a new DC begins the operation again.
 func (l *Log) firstRunOf(e Event) attempt {
 	if e.State != StateSuccess || e.Action == "on" {
 		return attempt{}
 	}
 	target := strings.ToLower(e.Target)
 	if tries := l.attemptsOf(e.ID); len(tries) > 0 {
+		for isRepeated(tries[0], tries[1:]) {
+			tries = tries[1:]
+		}
 		l.firstRuns[target] = tries[0]
 	} else if !e.Joined {
 		return attempt{}
 	}
 	return l.firstRuns[target]
+}
+
+// isRepeated reports whether one of the later runs has successfully performed the same action with the same device.
+func isRepeated(run attempt, later []attempt) bool {
+	return slices.ContainsFunc(later, func(a attempt) bool {
+		return a.Device == run.Device && a.Action == run.Action && a.answer != nil && a.answer.OK
+	})
 }
 
 // Epoch returns a positive number that changes whenever another partition may have fenced nodes without this node's

@@ -23,3 +23,33 @@ func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 		log.Record(0, e)
 	}
 }
+
+func TestOnlySuccessfulRepetitionsRenewAFencing(t *testing.T) {
+	for _, tt := range []struct {
+		name, before, after string // the devices that ran before and after the missed quorum
+		answered, want      bool
+	}{
+		{"the device was repeated", "a", "a", true, false},
+		{"the repetition has not answered", "a", "a", false, true},
+		{"the whole level was repeated", "ab", "ab", true, false},
+		{"only the first device was repeated", "ab", "a", true, true},
+		{"the level was only continued", "a", "b", true, true},
+	} {
+		log := NewLog()
+		run := func(pass, devices string, answered bool) {
+			for _, device := range devices {
+				id := pass + string(device)
+				log.Began(0, Attempt{ID: id, Op: "op", Device: string(device), Target: "n1", Action: "off"})
+				if answered {
+					log.Ended(Answer{ID: id, Op: "op", OK: true})
+				}
+			}
+		}
+		run("first ", tt.before, true)
+		log.NoteMissedQuorum()
+		run("second ", tt.after, tt.answered)
+		if got := log.PredatesMissedQuorum(Event{ID: "op", Target: "n1", Action: "off", State: StateSuccess}); got != tt.want {
+			t.Errorf("%s: PredatesMissedQuorum = %t, want %t", tt.name, got, tt.want)
+		}
+	}
+}

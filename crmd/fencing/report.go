@@ -172,7 +172,8 @@ func (c *Coordinator) Reconcile(
 	return out
 }
 
-// adoptReported waits for the reported runs that belong to none of this coordinator's operations.
+// adoptReported waits for the reported runs that belong to none of this coordinator's operations. The node that
+// reported a run need not be among the runners, because its vote can arrive before the quorum view that lists it.
 func (c *Coordinator) adoptReported(m callContext, levels func(action, target string) [][]Device, timeout time.Duration) {
 	for _, r := range c.log.reported {
 		req := Request{
