@@ -21,7 +21,14 @@ import (
 // exitAfterFencing ends the controller of a node that is still running after it was fenced, once the node has stopped
 // its resources. Normally the controller leaves cleanly, and the other nodes start those resources. If unmanaged
 // resources are still active, it exits without leaving the process group, so that the node counts as lost.
+//
+// The target of a live migration resets itself instead. The resource could arrive after the exit, and the next
+// controller would let the cluster unfence the node without knowing of it.
 func (l *Node) exitAfterFencing() {
+	if l.awaitsMigration() {
+		l.resetAfterFencing("a live migration may still bring a resource to this node")
+		return
+	}
 	if l.anyActive() {
 		l.halt()
 		return
