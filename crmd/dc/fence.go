@@ -306,6 +306,7 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 // onFenced handles a finished fencing operation.
 func (f *fencer) onFenced(e fencing.Event) {
 	f.checkUnfencingNeeded(e)
+	f.overtaken.noteResult(e, f.Now.Mono)
 	if e.Abandoned || e.Withdrawn() {
 		// While two partitions merge, the other DC may mark a request of this DC as abandoned. The fencing log accepts
 		// no second result for that request, so the graph must not keep waiting for one.
@@ -334,9 +335,6 @@ func (f *fencer) onFenced(e fencing.Event) {
 	if n == nil && !e.Back {
 		f.onNonPeerFenced(e)
 		return
-	}
-	if e.Back {
-		f.overtaken.noteLateResult(e.Target, f.Now.Mono)
 	}
 	if e.Back || !f.Record(n).Is(nodes.Unconfirmed, nodes.Fenced, nodes.CutOff) {
 		f.onInconclusiveFencing(e)

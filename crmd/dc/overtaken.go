@@ -7,6 +7,8 @@ import (
 	"maps"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/crmd/fencing"
 )
 
 // A fencing proves nothing if its target boots and joins while the agent is running, so the DC repeats it. If the
@@ -24,9 +26,14 @@ type overtakenFencing struct {
 // overtakenFencings holds an entry for each lowercase target whose fencing has been overtaken.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteLateResult records a success that does not count, because the target has returned since the order.
-func (o overtakenFencings) noteLateResult(target string, now time.Duration) {
-	key := strings.ToLower(target)
+// noteResult records a result if the devices have succeeded, but the target may have returned since the order. A
+// withdrawn result names a device only in that case.
+func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
+	isOvertaken := e.Back || e.Withdrawn() && e.Device != ""
+	if !isOvertaken || e.Action == "on" || e.Manual() {
+		return
+	}
+	key := strings.ToLower(e.Target)
 	if f := o[key]; f == nil {
 		o[key] = &overtakenFencing{}
 	} else if f.isRepeating {

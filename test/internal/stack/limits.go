@@ -19,7 +19,6 @@ const (
 	limitRestartAfterAbandon = "a member whose fencing was abandoned can be unfenced although no device acted"
 	limitRestartInSplit      = "a node is unfenced again if its controller restarts between a split and its next join"
 	limitSurplusInstance     = "a healthy clone instance can restart if a node that was cut off returns with a surplus instance"
-	limitFencingLoop         = "with two_node and storage fencing, a node that boots faster than its power strips switch is fenced again and again"
 	limitSecondFencing       = "a fencing that uses storage or several devices is repeated if partitions merge meanwhile"
 )
 
@@ -74,15 +73,6 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() && showsFencingFailure(by, target, "may have rejoined another partition") {
 		return limitSecondFencing
-	}
-	return ""
-}
-
-// limitOfSpinning returns the known limit that explains an endless series of transitions, or "".
-func (w *world) limitOfSpinning() string {
-	isRepeated := func(target *machine) bool { return w.limitOfSecondFencing(w.dc(), target) != "" }
-	if w.cfg.twoNode() && w.cfg.hasStorage() && w.dc() != nil && slices.ContainsFunc(w.nodes, isRepeated) {
-		return limitFencingLoop
 	}
 	return ""
 }

@@ -91,7 +91,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 	for events := 0; w.failure == nil && !w.finished; events++ {
 		w.advance()
 		if events > maxEvents || w.transitions > maxTransitions {
-			w.failWithin(w.limitOfSpinning(), "G4", "the cluster spins", "%d transitions and %d events", w.transitions, events)
+			w.fail("G4", "the cluster spins", "%d transitions and %d events", w.transitions, events)
 		}
 	}
 	return w.failure
