@@ -129,6 +129,9 @@ type jobKey struct {
 type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {
+	if a.On != 0 {
+		c.w.onRemoteOrder(c.m, a.Op)
+	}
 	c.enqueue(jobKey{a.On, a.Op.Resource}, func(e *executor) (step.Event, error) {
 		if e == nil {
 			return step.Accepted{Token: a.Token, Err: errUnavailable}, nil

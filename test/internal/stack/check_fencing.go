@@ -303,6 +303,7 @@ func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 func (w *world) onResult(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now
+	delete(w.recovery.unanswered, op.UserData)
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if actionName(op) == "probe" {
@@ -388,8 +389,22 @@ func (w *world) causeToFence(m *machine) string {
 		return "it is not a working member"
 	case st.needsTicket && (w.ledger.revoked || w.ledger.ticket == 0):
 		return "it has run a resource whose ticket is not granted"
+	case w.isStranded(m):
+		return "no node can keep its connection"
 	}
 	return ""
+}
+
+// isStranded reports whether a remote machine that may run services is about to lose its connection for good. That is
+// the case if its holder may be fenced, and no other node is available to take over.
+func (w *world) isStranded(m *machine) bool {
+	holder := m.managingNode()
+	if m.remote == nil || holder == nil || w.causeToFence(holder) == "" || !m.mayHaveServices() && len(m.agents) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(w.nodes, func(o *machine) bool {
+		return o != holder && o.isHealthy() && w.isEligible(o, &resource{name: m.name})
+	})
 }
 
 // checkFencing checks that fencing is justified. It runs just as the fence agent starts,

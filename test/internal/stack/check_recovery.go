@@ -4,6 +4,7 @@
 package stack
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,9 +36,12 @@ type recovery struct {
 	causeAt  time.Duration // the time of the latest step that may justify a stop
 	// changedUntil is when the latest change of a resource or a placement rule was made, or will be undone.
 	changedUntil time.Duration
-	stopping     []*machine
-	of           *etree.Element // the configuration from which the settings map was built
-	settings     map[string]*etree.Element
+	// unanswered holds the orders to remote machines that have no result yet, by transition key. The value is the time
+	// until which the cluster may wait for the result.
+	unanswered map[string]time.Duration
+	stopping   []*machine
+	of         *etree.Element // the configuration from which the settings map was built
+	settings   map[string]*etree.Element
 }
 
 type placement struct {
@@ -90,7 +94,8 @@ func (w *world) beforeStep(l Line) {
 	}
 	rc := &w.recovery
 	harmless = harmless && !slices.ContainsFunc(w.nodes, w.mayReturnFromCrashLoop)
-	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt))
+	idle := rc.settled && w.isQuietFor(restTime) && !w.hasAgentSince(rc.causeAt) && !w.awaitsRemoteResult()
+	calm := harmless && !rc.anyFault && (w.noCauseToStop || idle)
 	if slices.Contains(changes, l.Verb) {
 		rc.changedUntil = max(rc.changedUntil, w.now+l.duration("for", 0))
 	}
@@ -100,6 +105,27 @@ func (w *world) beforeStep(l Line) {
 	w.noteNewWork()
 	w.noCauseToStop, w.activeAt = calm, w.now
 	w.faultsUntil = max(w.faultsUntil, w.now)
+}
+
+// onRemoteOrder records that a node has sent an operation to a remote machine, where it may arrive much later or never.
+func (w *world) onRemoteOrder(holder *machine, op lrmd.Op) {
+	if op.Interval > 0 {
+		return
+	}
+	if w.recovery.unanswered == nil {
+		w.recovery.unanswered = map[string]time.Duration{}
+	}
+	const clusterDelay = time.Minute
+	w.recovery.unanswered[op.UserData] = w.now + op.Timeout + clusterDelay
+	if op.Action == "start" || op.Action == "promote" {
+		w.waiveDeceivedCopies(holder, op.Resource)
+	}
+}
+
+// awaitsRemoteResult reports whether the cluster may still be waiting for the result of an order to a remote machine.
+// The cluster then looks idle, but may have postponed stops.
+func (w *world) awaitsRemoteResult() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
 }
 
 // hasAgentSince reports whether any agent that is still running began at or before the given time.

@@ -219,7 +219,8 @@ type agentStart struct {
 //
 // In the second case, the target has a new controller, so the fence agent may have acted before the
 // target rebooted. The target must then be fenced again, unless the cluster is in contact with the
-// target and has probed every resource there.
+// target and has successfully probed every resource there. The cluster cannot rely on those probes if
+// it owes its quorum to a node without a controller.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus
@@ -237,9 +238,12 @@ func (w *world) isFencingInconclusive(run agentStart) bool {
 		return false
 	}
 	for resource := range run.by.fencingStatus.probedAt {
-		if at := st.probedAt[resource]; at <= run.at || w.now <= at+time.Second {
+		if at := st.probedAt[resource]; at <= run.at || w.now <= at+time.Second || st.inDoubt[resource] {
 			return true
 		}
+	}
+	if b := run.by.bus; b != nil && b.ring != nil && len(controllersOf(b)) < len(b.ring.members) && !w.isMajority(len(controllersOf(b))-1) {
+		return true
 	}
 	return !m.isHealthy() || len(run.by.fencingStatus.probedAt) == 0
 }
