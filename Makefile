@@ -80,6 +80,7 @@ suite-safety: build
 suite-simulation:
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
 	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
+	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500
 suite-fencing:
 	$(LONG_TEST) ./test/internal/stack -run RandomFencing -seeds 5000
 suite-mutants:
