@@ -35,6 +35,7 @@ const (
 type accessCheck struct {
 	inDoubt     bool // something may have cut the node off since the last check began
 	isRepeatDue bool // the last check has to be repeated, although nothing has happened since
+	isDeferred  bool // the last check was left out, because the node had no record of an unfencing
 	isLost      bool // a device has answered "off", and the node has not been unfenced since
 	isNews      bool // the cluster did not know that the node was cut off when a device said so
 	hasJoined   bool // this controller has confirmed a join
@@ -76,6 +77,9 @@ func (l *Node) noteAccessChange(e fencing.Event) {
 func (l *Node) checkAccess() {
 	a := &l.access
 	l.rememberUnfencing()
+	if a.isDeferred && a.unfencing != nil {
+		a.inDoubt = true
+	}
 	// A merge or a late write of the DC can overwrite what this node has recorded.
 	isUrgent := a.inDoubt || a.isLost && l.isShownUnfenced()
 	if !isUrgent && !a.isRepeatDue || a.awaited > 0 || l.joined == 0 && l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
@@ -86,8 +90,8 @@ func (l *Node) checkAccess() {
 	}
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
-	if a.unfencing == nil && !l.anyActive() {
-		return // The node is unfenced before anything starts on it.
+	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
+		return // Nothing starts on the node until it is unfenced, or until a merge brings back a record of that.
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
 	for _, d := range l.unfencingDevices() {
