@@ -14,7 +14,7 @@ var (
 	powerLayouts       = []string{"strips", "strips switch", "switch strips"}
 	reservationLayouts = []string{"reservation", "reservation", "reservation", "reservation,switch"}
 	fallbackLayouts    = []string{"reservation switch", "strips reservation"}
-	// Two-node clusters do not use a fabric switch, because of a known limit in guarantees.md: both nodes can lose
+	// Two-node clusters do not use a fabric switch, because of a known limit in limits.md: both nodes can lose
 	// their disks in a split.
 	majorityLayouts = append([]string{"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric"}, fallbackLayouts...)
 )
@@ -34,7 +34,7 @@ func GenerateFencing(seed uint64) Scenario {
 	g.focused = g.percent(50)
 	g.features = []string{g.word(g.theme.features), g.word(g.theme.features)}
 	if g.has("vm") {
-		// guarantees.md lists "Unrecorded migrations" as a known limit, and a source without its cibd cannot record one.
+		// limits.md lists unrecorded migrations as a known limit, and a source without its cibd cannot record one.
 		g.theme = new(fencingTheme)
 		g.theme.daemons = strings.Replace(g.theme.daemons, "cibd", "lrmd", 1)
 	}

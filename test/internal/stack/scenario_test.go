@@ -29,7 +29,7 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-// Each file in testdata/unfixed reproduces a known limit of docs/operations/guarantees.md. This test keeps that list true.
+// Each file in testdata/unfixed reproduces a known limit of docs/operations/limits.md. This test keeps that list true.
 func TestUnfixedScenariosStillFail(t *testing.T) {
 	files, err := filepath.Glob("testdata/unfixed/*.txt")
 	if err != nil || len(files) == 0 {
@@ -40,7 +40,7 @@ func TestUnfixedScenariosStillFail(t *testing.T) {
 			t.Parallel()
 			f := Run(readScenario(t, file), nil)
 			if f == nil {
-				t.Fatal("the scenario passes: move it to testdata, and remove its known limit from guarantees.md")
+				t.Fatal("the scenario passes: move it to testdata, and remove its known limit from limits.md")
 			}
 			t.Log(f)
 		})
