@@ -27,6 +27,7 @@ type unit struct {
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
 	stoppingPart string   // name of a dependent (PartOf=) unit that is still stopping
+	stopFailed   bool     // see hasFailedStop
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -96,12 +97,31 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	if err := conn.readSurvivors(ctx, name, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
+	if u.stopFailed, err = conn.hasFailedStop(ctx, name, p); err != nil {
+		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
+	}
 	if u.active == "inactive" || u.active == "failed" {
 		if u.stoppingPart, err = conn.stoppingPart(ctx, partsOf(p)); err != nil {
 			return unit{}, fmt.Errorf("systemd: cannot read the PartOf= units of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}
 	return u, nil
+}
+
+// hasFailedStop reports whether a unit is a oneshot service whose stop command has failed. The last argument holds the
+// unit's properties. Such a service may still be in effect, because it has no main process that systemd could kill.
+//
+// After its start has succeeded, a oneshot service has no command left that could fail, except those of the stop. The
+// exit status of those commands is not used, because systemd forgets it in a daemon reload.
+func (c *connection) hasFailedStop(ctx context.Context, name string, properties map[string]any) (bool, error) {
+	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
+	started, _ := properties["ActiveEnterTimestampMonotonic"].(uint64)
+	if filepath.Ext(name) != ".service" || properties["ActiveState"] != "failed" || started < began {
+		return false, nil
+	}
+	p, err := c.GetUnitTypePropertiesContext(ctx, name, "Service")
+	commands, _ := p["ExecStop"].([][]any)
+	return p["Type"] == "oneshot" && len(commands) > 0 && p["Result"] != "oom-kill", err
 }
 
 // typesWithProcesses maps the suffixes of the units that run processes to their D-Bus interfaces.

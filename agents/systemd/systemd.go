@@ -242,6 +242,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
+	if u.stopFailed {
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s may still be active because its stop command failed", name)
+	}
 	if len(u.survivors) > 0 {
 		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
 		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
