@@ -20,9 +20,10 @@ type unit struct {
 	sub         string
 	description string
 	dropIns     []string
-	stale       bool // the unit's files have changed since systemd loaded them
-	hasJob      bool // a job is queued or running
-	abandoned   bool // the unit is not active, but processes that systemd should have ended still run
+	triggers    []string // the socket, timer, path and automount units that can start this unit
+	stale       bool     // the unit's files have changed since systemd loaded them
+	hasJob      bool     // a job is queued or running
+	abandoned   bool     // the unit is not active, but processes that systemd should have ended still run
 	// The remaining fields are set only if the unit is not active.
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
@@ -92,6 +93,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.sub, _ = p["SubState"].(string)
 	u.description, _ = p["Description"].(string)
 	u.dropIns, _ = p["DropInPaths"].([]string)
+	u.triggers, _ = p["TriggeredBy"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
 	if err := conn.readSurvivors(ctx, name, &u); err != nil {

@@ -250,7 +250,19 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
 			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
 	}
+	c.warnOfTriggers(ctx, name, u.triggers)
 	return agents.Result{}
+}
+
+// warnOfTriggers logs a warning for each active unit that can start a stopped unit again. Those units are not stopped,
+// because they may be resources themselves, and other services may require them.
+func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
+	for _, trigger := range triggers {
+		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
+			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; let the cluster stop that unit too",
+				"unit", name, "trigger", trigger)
+		}
+	}
 }
 
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
