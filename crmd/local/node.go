@@ -68,7 +68,11 @@ func New(c *view.Cluster) *Node {
 	l.access.inDoubt = true      // The node may have been cut off before this controller started.
 	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
 	l.mayLackDisks = func(rsc string) bool { return l.whyNoAccess(rsc) != "" }
-	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
+	l.deferResult = l.deferConnectionResult
+	l.afterRecord = func(res lrmd.Result) {
+		l.eraseAttrsOfDrained(res)
+		l.continueSelfStop(res)
+	}
 	return l
 }
 

@@ -207,7 +207,7 @@ func (l *Node) detachBeforeAction(name, action string) {
 	r := l.remotes[name]
 	switch {
 	case r == nil:
-	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
+	case action == "migrate_to", action == "stop" && l.heldElsewhere(r.name):
 		l.releaseRemote(name, "its connection moves")
 	case action == "stop":
 		clean, live := !r.leaving && l.keepsRemoteOnline(name), r.live
@@ -301,7 +301,7 @@ func (l *Node) onMachineTimer(timer string) {
 // again. Recording a failure would cause the node to be fenced after the maintenance, even if the node were reachable
 // again by then.
 func (l *Node) onUnreachable(r *remote, why string, taken bool) {
-	if len(r.held) == 0 && !taken && !l.heldElsewhere(r) && l.isSparedByMaintenance(r) {
+	if len(r.held) == 0 && !taken && !l.heldElsewhere(r.name) && l.isSparedByMaintenance(r) {
 		l.Log(step.Warn, "remote node lost during maintenance; disconnecting it", "node", r.name, "why", why)
 		l.disconnect(r)
 		return
@@ -344,7 +344,7 @@ func (l *Node) onConnectionLost(r *remote, why string, taken bool) {
 	switch {
 	case len(r.held) > 0:
 		l.releaseRemote(r.name, why)
-	case taken || l.heldElsewhere(r):
+	case taken || l.heldElsewhere(r.name):
 		l.releaseRemote(r.name, why)
 		l.stopConnection(r.name)
 	default:

@@ -118,8 +118,8 @@ func (l *Node) isContested(r *remote) bool {
 	})
 }
 
-func (l *Node) heldElsewhere(r *remote) bool {
-	return slices.ContainsFunc(l.Holders(r.name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
+func (l *Node) heldElsewhere(name string) bool {
+	return slices.ContainsFunc(l.Holders(name), func(n *peer.Node) bool { return n.ID != l.Cfg.Self })
 }
 
 func (l *Node) erase(r *remote, part string) {
@@ -150,10 +150,24 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 	l.ownWrite(statusUpdate(state), nil)
 	// Resources that keep running, as in a guest that migrates live, still depend on the node's attributes.
 	// Those are erased later if the node is fenced or turns out to have rebooted.
-	if idle || drained || !clean {
+	// For a drained node, see [Node.eraseAttrsOfDrained].
+	if !drained && (idle || !clean) {
 		l.erase(r, "transient_attributes")
 	}
 	l.Tell(alerts.NodeEvent(r.name, 0, "lost"))
+}
+
+// eraseAttrsOfDrained erases the transient attributes of a remote node that has requested a shutdown, once the stop of
+// its connection has been recorded. The request is one of those attributes. If it disappeared while the connection still
+// counted as running, the scheduler would move resources back to the node.
+func (l *Node) eraseAttrsOfDrained(res lrmd.Result) {
+	name := res.Op.Resource
+	if !res.Op.Agent.IsConnection() || res.Op.Action != "stop" || res.Status != lrmd.StatusDone || history.Failed(res, 0) {
+		return
+	}
+	if l.Seen.Attr(name, "shutdown") != "" && !l.heldElsewhere(name) {
+		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(name, "transient_attributes")}, nil)
+	}
 }
 
 // unprobedOn returns the sorted names of the configured resources that may be active on a remote
