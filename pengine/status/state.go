@@ -52,13 +52,25 @@ func (c *Cluster) unpackStatus() {
 		if !n.unpacked {
 			c.determineRemoteOnline(n)
 		}
-		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.wasNeverUsed(n) {
-			n.Unclean = false // the node's state is unknown only because it was never connected
+		if n.Unclean && c.isUnknownButUnused(n) {
+			n.Unclean = false
 		}
 	}
 	c.stopOnMigrationTargets()
 	c.recoverFailedMigrations()
 	c.fenceUnprobedTargets()
+}
+
+// isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
+// Such a node is exempt from startup fencing, even if its connection is disabled or banned.
+//
+// An unmanaged connection does not qualify, because the cluster would not have emptied the node before it lost its
+// records of that node. Pacemaker has no such exemption, so a CIB from Pacemaker needs a failed attempt to connect.
+func (c *Cluster) isUnknownButUnused(n *Node) bool {
+	if !n.IsRemote() || !c.wasNeverUsed(n) {
+		return false
+	}
+	return n.Connection.Is(ConnectFailed) || n.Connection.Is(Managed) && c.IsRunByQuorate()
 }
 
 // Ticket returns the ticket with the given ID. If there is none, it creates one that is not

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import "testing"
+
+// The tests in this file concern a remote node that has no node_state. If it has this entry, it was connected before
+// the status section was lost.
+const entryOfFar = `xml nodes <node id="far" uname="far" type="remote"/>` + "\n"
+
+func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
+	const service = "primitive p\nlocation home p n1 100\n"
+	for name, connection := range map[string]string{
+		"disabled": "primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",
+		"banned":   "primitive far ocf:pacemaker:remote\nlocation b1 far n1 -INFINITY\nlocation b2 far n2 -INFINITY\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleOnTwoNodes(t, "", connection+service)
+			w.checkAbsent(t, "stonith-far")
+			w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n1")
+			scheduleOnTwoNodes(t, "", connection+service+entryOfFar).checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+		})
+	}
+	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.is-managed=false\n"+service)
+	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+}
