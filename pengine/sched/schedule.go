@@ -126,6 +126,7 @@ func runStages(
 		s.awaitRemotePrerequisites,
 		s.probeBeforeStoppingDependents,
 		s.keepRemovedNodesKnown,
+		s.probeBeforeStartupFencing,
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,
 		s.routeActions,

@@ -9,6 +9,23 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
+// probeBeforeStartupFencing makes the fencing of a remote node whose history was lost wait for the probes of its
+// connection. A connection that was in maintenance outlives a restart of the stack. A probe that finds it aborts the
+// transition, and the node is then probed instead of fenced. If no probe finds it, the fencing goes ahead.
+func (s *scheduler) probeBeforeStartupFencing() {
+	for _, n := range s.nodes {
+		f := s.fencingOf(n)
+		if f == nil || n.Connection == nil || !n.HistoryLost(s.c) {
+			continue
+		}
+		for _, a := range s.of[n.Connection].actions {
+			if a.isProbe() && a.belongsInGraph() {
+				s.holdUntil(a, []*action{f})
+			}
+		}
+	}
+}
+
 // postponeStartupFencing removes the fencing of a remote node whose history was lost, if no cluster node is available to
 // connect it and no action has to wait for the fencing. That happens if the cluster starts with all nodes in standby, or
 // is stopped right after its start. Nothing suggests that the remote node is faulty, and it will be probed once it is

@@ -25,3 +25,25 @@ func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.is-managed=false\n"+service)
 	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
 }
+
+func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
+	// The ban does not prove that p is stopped on the node, because it may have been added during the maintenance.
+	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
+	const notOnFirst = "ran n1 far monitor rc=7 target=7\n"
+	for _, meta := range []string{"maintenance=true", "is-managed=false"} {
+		t.Run(meta, func(t *testing.T) {
+			config := "primitive far ocf:pacemaker:remote meta." + meta + service
+			w := scheduleOnTwoNodes(t, "", config)
+			w.checkOrder(t, "far_monitor_0@n1", "stonith-far-reboot@far")
+			w.checkOrder(t, "far_monitor_0@n2", "stonith-far-reboot@far")
+			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+
+			w = scheduleOnTwoNodes(t, "", config+notOnFirst+"ran n2 far monitor rc=0 target=7\n")
+			w.checkAbsent(t, "stonith-far")
+			w.checkOrder(t, "p_monitor_0@far", "p_start_0@n1")
+
+			w = scheduleOnTwoNodes(t, "", config+notOnFirst+"ran n2 far monitor rc=7 target=7\n")
+			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+		})
+	}
+}
