@@ -26,6 +26,24 @@ func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
 	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
 }
 
+func TestNothingStartsOnUnseenRemoteNodeInMaintenanceOrStandby(t *testing.T) {
+	config := func(attr string) string {
+		return `primitive far ocf:pacemaker:remote
+primitive p
+location there p far 100
+location home p n1 50
+xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">` +
+			`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>`
+	}
+	scheduleOnTwoNodes(t, "", config("other")).checkOrder(t, "p_monitor_0@far", "p_start_0@far")
+	for _, attr := range []string{"maintenance", "standby"} {
+		w := scheduleOnTwoNodes(t, "", config(attr))
+		w.checkAbsent(t, "stonith-far")
+		w.checkAbsent(t, "p_start_0@far")
+		w.checkOrder(t, "p_monitor_0@far", "p_start_0@n1")
+	}
+}
+
 func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
 	// The ban does not prove that p is stopped on the node, because it may have been added during the maintenance.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
@@ -45,5 +63,19 @@ func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
 			w = scheduleOnTwoNodes(t, "", config+notOnFirst+"ran n2 far monitor rc=7 target=7\n")
 			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
 		})
+	}
+}
+
+func TestUnseenRemoteNodeInMaintenanceOrStandbyIsStillFenced(t *testing.T) {
+	const service = "primitive p\nlocation home p n1 100\n"
+	for _, attr := range []string{"maintenance", "standby"} {
+		entry := `xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">` +
+			`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>` + "\n"
+		for _, connection := range []string{
+			"primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",
+			"primitive far ocf:pacemaker:remote\nran n1 far start rc=1\nran n2 far start rc=1\n",
+		} {
+			scheduleOnTwoNodes(t, "", connection+service+entry).checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+		}
 	}
 }

@@ -51,6 +51,9 @@ func (c *Cluster) unpackStatus() {
 		}
 		if !n.unpacked {
 			c.determineRemoteOnline(n)
+			if c.IsRunByQuorate() {
+				n.applyStandbyAndMaintenance() // Pacemaker ignores the permanent attributes of a node without a node_state.
+			}
 		}
 		if n.Unclean && c.isUnknownButUnused(n) {
 			n.Unclean = false
@@ -136,12 +139,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	c.unpackActiveList(n, e)
 	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
-	if value.True(n.Attrs["standby"]) {
-		n.Standby = true
-	}
-	if value.True(n.Attrs["maintenance"]) {
-		n.Maintenance = true
-	}
+	n.applyStandbyAndMaintenance()
 	n.FeatureSet = n.Attrs["#feature-set"]
 	n.Unclean = false
 	n.Seen = true
@@ -149,6 +147,12 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence {
 		c.FenceNode(n, "cluster does not have quorum", false)
 	}
+}
+
+// applyStandbyAndMaintenance puts a node in standby or maintenance if its attributes say so.
+func (n *Node) applyStandbyAndMaintenance() {
+	n.Standby = n.Standby || value.True(n.Attrs["standby"])
+	n.Maintenance = n.Maintenance || value.True(n.Attrs["maintenance"])
 }
 
 // determineOnline determines whether a cluster node is online.
@@ -341,10 +345,8 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	if n.ShutdownRequested() {
 		n.Shutdown = true
 	}
-	if value.True(n.Attrs["standby"]) {
-		n.Standby = true
-	}
-	if value.True(n.Attrs["maintenance"]) || r != nil && !r.Is(Managed) {
+	n.applyStandbyAndMaintenance()
+	if r != nil && !r.Is(Managed) {
 		n.Maintenance = true
 	}
 	if v, has := n.Attrs["resource-discovery-enabled"]; has && !value.True(v) {
