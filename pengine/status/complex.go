@@ -72,6 +72,7 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 		c.linkLauncher(r)
 		if !locationOnly {
 			c.linkConnection(r)
+			c.warnOfNestedConnections(r)
 		}
 	}
 	c.sortTopLevel()
@@ -118,6 +119,21 @@ func (c *Cluster) linkConnection(r *Resource) {
 		c.applyStartupFencing(n)
 	} else {
 		n.Attrs["#kind"] = "container"
+	}
+}
+
+// warnOfNestedConnections warns about each connection inside a group or clone. As in Pacemaker, only a top-level
+// connection defines a remote node. The connections that a bundle creates for its replicas are not affected.
+func (c *Cluster) warnOfNestedConnections(r *Resource) {
+	if r.Variant == BundleVariant {
+		return
+	}
+	for _, k := range r.Children {
+		if k.Is(IsConnection) {
+			c.warnf("remote node %[1]s cannot come online, because its ocf:pacemaker:remote resource is inside %[2]s; "+
+				"take %[1]s out of %[2]s and use order and colocation constraints instead", document.ID(k.XML), r.ID)
+		}
+		c.warnOfNestedConnections(k)
 	}
 }
 
