@@ -15,8 +15,9 @@ const maxLinearSearch = 4
 // A childIndex looks up an element's children without scanning them each time. It gives
 // the same results as the find function.
 type childIndex struct {
-	byID  map[[2]string]*etree.Element // for each tag and id to look up, the first matching child
-	byTag map[string]*etree.Element    // for each tag to look up without an id, the first matching child
+	byID  map[[2]string]*etree.Element    // for each tag and id to look up, the first matching child
+	byTag map[string]*etree.Element       // for each tag to look up without an id, the first matching child
+	byRef map[referenceKey]*etree.Element // the first reference with each key; nil if there are none
 }
 
 // indexChildren indexes the children of parent, in preparation for merging another element into it. The
@@ -38,6 +39,12 @@ func indexChildren(parent, wanted *etree.Element) *childIndex {
 
 // add indexes a child that was appended to the parent.
 func (m *childIndex) add(c *etree.Element) {
+	if key, ok := referenceKeyOf(c); ok && m.byRef[key] == nil {
+		if m.byRef == nil {
+			m.byRef = map[referenceKey]*etree.Element{}
+		}
+		m.byRef[key] = c
+	}
 	if first, wanted := m.byTag[c.Tag]; wanted && first == nil {
 		m.byTag[c.Tag] = c
 	}
@@ -54,4 +61,9 @@ func (m *childIndex) find(item *etree.Element) *etree.Element {
 		return m.byTag[item.Tag]
 	}
 	return m.byID[[2]string{item.Tag, id}]
+}
+
+func (m *childIndex) findReference(item *etree.Element) *etree.Element {
+	key, _ := referenceKeyOf(item)
+	return m.byRef[key]
 }

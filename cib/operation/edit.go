@@ -27,7 +27,7 @@ func (w *writer) create() error {
 	}
 	parent := w.draft.Edit(w.section())
 	for _, item := range w.items(in) {
-		if find(parent, item) != nil {
+		if w.findChild(parent, item) != nil {
 			return &cib.Error{
 				Code:   cib.CodeExists,
 				Op:     w.req.Op,
@@ -109,7 +109,7 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 			return from.Down(e)
 		}
 	}
-	return from.Search(withSameTag(in, fits))
+	return from.Search(withSameTag(in, w.withSameReference(fits)))
 }
 
 // withSameTag wraps a predicate, so that it matches only elements with the same tag as the
@@ -163,7 +163,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 		return
 	}
 	for c := range document.Children(in, "") {
-		if target := find(now(), c); target != nil {
+		if target := w.findChild(now(), c); target != nil {
 			w.merge(to.Down(target), c)
 		} else {
 			add(w.draft.Edit(to), c)
@@ -174,7 +174,11 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 // mergeMany merges the children of the operand, using an index of the existing children.
 func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childIndex) {
 	for c := range document.Children(in, "") {
-		if target := there.find(c); target != nil {
+		target := there.find(c)
+		if w.matchesByReference(c) && !isOnlyChildOfItsKind(in, c) {
+			target = there.findReference(c)
+		}
+		if target != nil {
 			w.merge(to.Down(w.draft.Now(target)), c)
 			continue
 		}

@@ -33,7 +33,7 @@ type Meta struct {
 	// it applies a write.
 	Decided bool
 	// OlderRelease is set while any replica runs a release that lacks patch.CheckEpochs. The other replicas
-	// then apply patchsets as that release does, so that all of them get the same result.
+	// then apply patchsets and match references as that release does, so that all of them get the same result.
 	OlderRelease bool `codec:"-"`
 }
 

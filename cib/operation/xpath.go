@@ -43,7 +43,10 @@ func (w *writer) applyToXPath() error {
 	case cib.OpCreate:
 		add(w.draft.Edit(target), w.data)
 	case cib.OpModify:
-		into := target.Search(withSameTag(w.data, sameIdentity))
+		into := target // the expression may select a reference that the request points to another target
+		if !withSameTag(w.data, sameIdentity)(target.End()) {
+			into = target.Search(withSameTag(w.data, w.withSameReference(sameIdentity)))
+		}
 		if into == nil {
 			return w.refuse(cib.CodeNoSuch, msgNoSuch)
 		}
