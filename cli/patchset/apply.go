@@ -96,7 +96,7 @@ type placement struct {
 // immediately. Creations and moves are deferred: applyChange returns a placement, which the caller
 // applies later.
 func applyChange(top, change *etree.Element) (placement, error) {
-	operation, path := document.Get(change, "operation"), document.Get(change, "path")
+	operation := document.Get(change, "operation")
 	position, err := strconv.Atoi(document.Get(change, "position"))
 	if err != nil || position < 0 {
 		position = -1
@@ -105,7 +105,10 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	if operation == "delete" {
 		commentAt = position
 	}
-	target := find(top, path, commentAt)
+	target, err := findTarget(top, change, commentAt)
+	if err != nil {
+		return placement{}, err
+	}
 	if target == nil {
 		if operation == "delete" {
 			return placement{}, nil // the target is already gone

@@ -9,5 +9,9 @@
 // attribute changes first. It then creates and moves elements, ordered by their position in the
 // final document. Using the wrong method can reorder siblings, such as the members of a group.
 //
+// A path cannot tell siblings apart that have an id-ref instead of an id. A change to such an element
+// also has the element's id-ref and name attributes. Pacemaker ignores them and changes the first
+// sibling with the same tag.
+//
 // [Native] converts a patchset to the format of cib/patch.
 package patchset

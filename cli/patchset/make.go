@@ -127,10 +127,13 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 	}
 	old, now := childTokens(a), childTokens(b)
 	partner, back := matchChildren(old, now)
+	if !slices.EqualFunc(old, now, func(a, b item[etree.Token]) bool { return name(a.it, 0) == name(b.it, 0) }) {
+		unmatchRepeatedReferences(old, partner, back)
+	}
 	for i := range old {
 		t := old[i].it
 		if partner[i] < 0 {
-			change := document.New("change", "operation", "delete", "path", appendStep(path, t))
+			change := newChange("delete", appendStep(path, t), t)
 			if _, ok := t.(*etree.Comment); ok {
 				document.Set(change, "position", strconv.Itoa(position(old, i)))
 			}
@@ -152,7 +155,7 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 }
 
 // matchChildren matches old children to new ones and returns the indexes in both directions, with -1 for no
-// match. Elements match by tag and ID, and comments by position and text.
+// match. Elements match by tag and ID, references by tag and target, and comments by position and text.
 func matchChildren(old, now []item[etree.Token]) (partner, back []int) {
 	free := map[string][]int{}
 	back = make([]int, len(now))
@@ -174,6 +177,9 @@ func matchChildren(old, now []item[etree.Token]) (partner, back []int) {
 func name(t etree.Token, i int) string {
 	if c, ok := t.(*etree.Comment); ok {
 		return strconv.Itoa(i) + "\x00" + strings.ToLower(c.Data)
+	}
+	if e, ok := t.(*etree.Element); ok && isReference(e) {
+		return appendStep("", e) + referenceKey(e)
 	}
 	return appendStep("", t)
 }
@@ -203,7 +209,7 @@ func (m *maker) attributeChange(a, b *etree.Element, path string) *etree.Element
 	if len(unset) == 0 && !slices.Contains(set, true) {
 		return nil
 	}
-	change := document.New("change", "operation", "modify", "path", path)
+	change := newChange("modify", path, a)
 	list := document.Add(change, "change-list")
 	for j, attr := range b.Attr {
 		if set[j] {
@@ -233,8 +239,9 @@ func (m *maker) emit(e *etree.Element, path string) {
 			m.emit(child, appendStep(path, child))
 		}
 		if m.state[n.it] == moved {
-			m.others = append(m.others,
-				document.New("change", "operation", "move", "path", appendStep(path, n.it), "position", strconv.Itoa(i)))
+			change := newChange("move", appendStep(path, n.it), n.it)
+			document.Set(change, "position", strconv.Itoa(i))
+			m.others = append(m.others, change)
 		}
 	}
 }
