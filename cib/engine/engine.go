@@ -120,7 +120,7 @@ type Engine struct {
 	core    *replica.Core
 	calls   map[uint64]*call
 	callID  uint64
-	timers  map[string]clock.Timer
+	timers  map[string]dampeningTimer
 	ticking bool
 }
 
@@ -162,7 +162,7 @@ func Open(cfg Config) (*Engine, error) {
 	}
 	e := &Engine{
 		cfg: cfg, clk: cfg.Clock, events: make(chan any, maxEvents), slots: make(chan struct{}, maxInFlight),
-		calls: map[uint64]*call{}, timers: map[string]clock.Timer{},
+		calls: map[uint64]*call{}, timers: map[string]dampeningTimer{},
 	}
 	e.named = make(chan struct{})
 	e.setName(cfg.NodeName)
@@ -355,14 +355,26 @@ func (e *Engine) runActions(actions []replica.Action) {
 	}
 }
 
+// A dampeningTimer is the running timer of one attribute.
+type dampeningTimer struct {
+	clock.Timer
+	deadline time.Duration // on the monotonic clock
+}
+
+// startTimer starts a timer unless one with the same name expires no later. A running timer expires later if the
+// attribute's delay has been shortened.
 func (e *Engine) startTimer(a *replica.StartTimer) {
-	if _, runs := e.timers[a.Name]; runs {
-		return
+	name, deadline := a.Name, e.clk.Now()+a.After
+	if old, runs := e.timers[name]; runs {
+		if old.deadline-deadline <= 0 {
+			return
+		}
+		old.Stop()
 	}
-	name := a.Name
-	e.timers[name] = e.clk.AfterFunc(a.After, func() {
+	timer := e.clk.AfterFunc(a.After, func() {
 		_ = e.post(e.ctx, &replica.TimerFired{Name: name}) // fails only if the engine is closing
 	})
+	e.timers[name] = dampeningTimer{Timer: timer, deadline: deadline}
 }
 
 func (e *Engine) stopTimers() {

@@ -159,8 +159,8 @@ type Answer struct {
 }
 
 // A StartTimer action asks the caller to start a timer, and to send a [TimerFired] event
-// when it expires. If a timer with the same name is already running, the action has no
-// effect.
+// when it expires. If a timer with the same name is already running, only the one that
+// expires first is kept.
 type StartTimer struct {
 	Name  string
 	After time.Duration
