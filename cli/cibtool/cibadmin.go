@@ -249,10 +249,12 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 			return nil
 		}
 	}
+	warning := ownerDeletionWarning(ctx, store, req)
 	res, err := store.Do(ctx, req)
 	if err != nil {
 		return f.reportFailure(io, req.Op, err)
 	}
+	io.Errorf("%s", warning)
 	if req.Op == cib.OpUpgrade && !res.Applied {
 		io.Errorf("Upgrade unnecessary: Schema is already the latest available\n")
 	}
