@@ -4,6 +4,7 @@
 package attrs
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cib/xpath"
 )
 
@@ -194,10 +196,25 @@ func IsShared(root, set *etree.Element) bool {
 // Three kinds of sets are never chosen: references to another set, sets with a rule, in which the
 // nvpair might not take effect, and shared sets, in which it would also affect other elements.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
+	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
+}
+
+// SetForNewPair is like [HomeSet], but also avoids a set that an unconditional set would override for the given name.
+// It returns an empty element that stands for the set in a modify request.
+func SetForNewPair(root, owner *etree.Element, tag, usual, name string, anySet bool) *etree.Element {
+	order := rule.PrecedenceOf(root, owner, tag).Unconditional()
+	id := homeSet(root, owner, tag, usual, anySet, func(set *etree.Element) bool { return order.Prevails(set, name) })
+	if document.ChildWith(owner, tag, "id", id) != nil {
+		return document.New(tag, "id", id)
+	}
+	return order.NewSet(tag, name, "id", id)
+}
+
+func homeSet(root, owner *etree.Element, tag, usual string, anySet bool, fits func(set *etree.Element) bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {
 		id := document.ID(set)
-		if id == "" || !Always(set) || IsShared(root, set) {
+		if id == "" || !Always(set) || IsShared(root, set) || !fits(set) {
 			continue
 		}
 		if id == usual || anySet {
@@ -236,15 +253,23 @@ func firstFreeID(usual string, taken func(id string) bool) string {
 // and the data for the request. The request must set CanCreate. An existing nvpair is updated in
 // place.
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
-	setID, id := p.setID(), p.ID
+	set, id := document.New(p.setTag(), "id", p.setID()), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {
-		id, setID, p.Name = document.ID(found[0]), document.ID(in), document.Get(found[0], "name") // p may have only an ID
+		nv := found[0]
+		if len(found) > 1 && p.Scope != ScopeStatus {
+			if source, deciding := p.precedence(root).Unconditional().Source(p.Name); slices.Contains(found, deciding) {
+				in, nv = source, deciding
+			}
+		}
+		id, p.Name = document.ID(nv), document.Get(nv, "name") // p may have only an ID
+		document.Set(set, "id", document.ID(in))
+	} else if p.Set == "" && p.Scope == ScopeStatus { // replicas of all releases must choose the same set
+		document.Set(set, "id", HomeSet(root, p.owner(root), set.Tag, document.ID(set), true))
 	} else if p.Set == "" {
-		anySet := p.Scope == ScopeNodes || p.Scope == ScopeStatus || p.Scope == ScopeUtilization
-		setID = HomeSet(root, p.owner(root), p.setTag(), setID, anySet)
+		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
 	}
 	if id == "" {
-		id = SanitizeID(setID + "-" + p.Name)
+		id = SanitizeID(document.ID(set) + "-" + p.Name)
 		if p.Scope != ScopeStatus { // [writeRequests] must choose the same ID as the first release
 			id = UnusedID(root, id)
 		}
@@ -252,7 +277,6 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	if name := NodeName(root, p.NodeID); name != "" {
 		p.NodeName = name // use the spelling from the CIB, which may differ in case
 	}
-	set := document.New(p.setTag(), "id", setID)
 	document.Add(set, "nvpair", "id", id, "name", p.Name, "value", value)
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
@@ -272,6 +296,19 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		return "status", st
 	}
 	return string(p.Scope), set
+}
+
+func (p Place) precedence(root *etree.Element) rule.Precedence {
+	return rule.PrecedenceOf(root, p.owner(root), p.setTag())
+}
+
+// Overridden returns a warning if another set overrides the value that [Place.Update] would write, or "".
+func (p Place) Overridden(root *etree.Element, value string) string {
+	_, data := p.Update(root, value)
+	for nv := range document.All(data, "nvpair") {
+		return p.precedence(root).Overridden(document.ID(nv.Parent()), document.Get(nv, "name"), value)
+	}
+	return ""
 }
 
 // SanitizeID turns a string into a valid XML ID by replacing invalid characters with dots.

@@ -376,6 +376,9 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 		if err := f.updateError(io, p, err); err != nil {
 			return err
 		}
+		if text := p.Overridden(root, f.update); text != "" {
+			io.Errorf("crm_attribute: warning: %s\n", text)
+		}
 	}
 	return nil
 }

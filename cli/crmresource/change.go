@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
@@ -142,12 +143,12 @@ func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*statu
 }
 
 // descendantsWithAttribute returns the descendants of r that have their own value for the attribute
-// named on the command line.
+// named on the command line. A meta attribute also counts if it comes from a template or a reference.
 func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
 		out = append(out, k.descendantsWithAttribute(c, tag)...)
-		if len(k.nvpairs(c, tag, k.o.arg)) > 0 {
+		if len(k.nvpairs(c, tag, k.o.arg)) > 0 || tag == "meta_attributes" && k.configuredMeta(c) != "" {
 			out = append(out, c)
 		}
 		if r.Variant == status.Clone {
@@ -155,6 +156,13 @@ func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []
 		}
 	}
 	return out
+}
+
+// configuredMeta returns the value that a resource's unconditional sets, or those of its template, give to the meta
+// attribute named on the command line.
+func (k *invocation) configuredMeta(r *status.Resource) string {
+	_, nv := rule.PrecedenceOf(k.root, k.configXML(r), "meta_attributes").Unconditional().Source(k.o.arg)
+	return document.Get(nv, "value")
 }
 
 // setParameter implements --set-parameter. It updates an existing value, or adds the value to an
@@ -249,6 +257,7 @@ func (c *attributeUpdate) set(list []*status.Resource) error {
 type pairPlace struct {
 	owner     *etree.Element // the resource's element
 	setID, id string
+	score     string         // the score that a new set needs in order to take precedence, or ""
 	existing  *etree.Element // the nvpair, or nil if the update creates it
 }
 
@@ -270,7 +279,8 @@ func (k *invocation) placeOf(r *status.Resource, tag string) (pairPlace, error) 
 		return p, nil
 	}
 	if p.setID == "" {
-		p.setID = attrs.HomeSet(k.root, p.owner, tag, r.XMLID()+"-"+tag, false)
+		set := attrs.SetForNewPair(k.root, p.owner, tag, r.XMLID()+"-"+tag, k.o.arg, false)
+		p.setID, p.score = document.ID(set), document.Get(set, "score")
 	}
 	if p.id == "" {
 		p.id = attrs.UnusedID(k.root, p.setID+"-"+k.o.arg)
@@ -290,11 +300,17 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 	}
 	data := document.New(p.owner.Tag, "id", r.XMLID())
 	set := document.Add(data, c.tag, "id", p.setID)
+	if p.score != "" {
+		document.Set(set, "score", p.score)
+	}
 	document.Add(set, "nvpair", "id", id, "name", k.o.arg, "value", k.o.value)
 	if err := k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}); err != nil {
 		return err
 	}
 	k.printProgress("Set '%s' option: id=%s%s name=%s value=%s", r.XMLID(), id, made, k.o.arg, k.o.value)
+	if text := rule.PrecedenceOf(k.root, p.owner, c.tag).Overridden(p.setID, k.o.arg, k.o.value); text != "" {
+		k.io.Errorf("crm_resource: warning: %s\n", text)
+	}
 	told := document.Child(set, "nvpair")
 	told.Attr = nil
 	for _, a := range [][2]string{{"id", id}, {"value", k.o.value}, {"name", k.o.arg}} {

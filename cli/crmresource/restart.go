@@ -96,7 +96,8 @@ func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *sta
 		if role, err = k.placeOf(r, "meta_attributes"); err != nil {
 			break
 		}
-		if role.stops() || r != top && !role.keepsRunning() {
+		configured := k.configuredMeta(r)
+		if role.stops() || r != top && (configured == "" || strings.EqualFold(configured, "Stopped")) {
 			continue
 		}
 		changed = append(changed, role)

@@ -17,7 +17,9 @@ import (
 
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/agents/secret"
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/console/view"
 	"github.com/quorate/quorate/crmd/records"
 	"github.com/quorate/quorate/internal/quote"
@@ -159,6 +161,12 @@ func (f *Form) bindPair(field *Field, owner *etree.Element, tag string, names ..
 			nv = cmp.Or(nv, document.ChildWith(set, "nvpair", "name", name))
 		}
 	}
+	if nv != nil { // if several sets have the name, edit the one that takes precedence
+		set, deciding := rule.PrecedenceOf(f.root, owner, tag).Unconditional().Source(document.Get(nv, "name"))
+		if slices.Contains(plainSets(owner, tag), set) && deciding.Parent() == set {
+			nv = deciding
+		}
+	}
 	field.Value = document.Get(nv, "value")
 	field.Secret = field.Secret || secret.Named(field.Label)
 	field.set = func(v string) {
@@ -175,12 +183,14 @@ func (f *Form) bindPair(field *Field, owner *etree.Element, tag string, names ..
 }
 
 func (f *Form) addPair(owner *etree.Element, tag, name, v string) {
-	if len(plainSets(owner, tag)) == 0 {
-		id := cmp.Or(map[string]string{"crm_config": "cib-bootstrap-options", "node": "nodes-" + document.ID(owner)}[owner.Tag],
-			cmp.Or(document.ID(owner), owner.Tag)+"-"+tag)
-		document.Add(owner, tag, "id", f.freeID(id))
+	usual := cmp.Or(map[string]string{"crm_config": "cib-bootstrap-options", "node": "nodes-" + document.ID(owner)}[owner.Tag],
+		cmp.Or(document.ID(owner), owner.Tag)+"-"+tag)
+	home := attrs.SetForNewPair(f.root, owner, tag, notInID.ReplaceAllString(usual, "."), name, owner.Tag != "crm_config")
+	set := document.ChildWith(owner, tag, "id", document.ID(home))
+	if set == nil {
+		set = home
+		owner.AddChild(set)
 	}
-	set := plainSets(owner, tag)[0]
 	document.Add(set, "nvpair", "id", f.freeID(document.ID(set)+"-"+name), "name", name, "value", v)
 }
 

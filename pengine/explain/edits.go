@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 )
 
 // An EditKind identifies what an [Edit] does, such as setting an option or banning a resource.
@@ -99,7 +100,7 @@ func (e Edit) setScore(cib *etree.Element) bool {
 
 // setPair sets an nvpair under the parent element, and reports whether anything changed. The tag
 // argument selects the type of attribute block, such as "meta_attributes". The nvpair goes into the
-// first such block that has no rule. An empty value deletes the nvpair.
+// first such block that has no rule and that no other block overrides. An empty value deletes the nvpair.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
@@ -114,16 +115,25 @@ func setPair(parent *etree.Element, tag, name, value string) bool {
 	if value == "" {
 		return changed
 	}
+	root := parent
+	for root.Tag != "cib" && root.Parent() != nil {
+		root = root.Parent()
+	}
+	order := rule.PrecedenceOf(root, parent, tag)
 	var block *etree.Element
 	for b := range document.Children(parent, tag) {
-		if document.Child(b, "rule") == nil && document.Get(b, "id-ref") == "" {
+		if document.Child(b, "rule") == nil && document.Get(b, "id-ref") == "" && order.Prevails(b, name) {
 			block = b
 			break
 		}
 	}
 	if block == nil {
-		block = document.New(tag, "id", document.ID(parent)+"-"+tag)
-		parent.InsertChildAt(0, block)
+		id := document.ID(parent) + "-" + tag
+		if document.ChildWith(parent, tag, "id", id) != nil {
+			id += "-" + name
+		}
+		block = order.NewSet(tag, name, "id", id)
+		parent.AddChild(block)
 	}
 	document.Add(block, "nvpair", "id", document.ID(block)+"-"+name, "name", name, "value", value)
 	return true

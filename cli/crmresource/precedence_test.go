@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crmresource
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+func TestNewMetaAttributeOverridesReferencesAndTemplates(t *testing.T) {
+	const resources = `<resources><template id="t" class="ocf" provider="pacemaker" type="Dummy">
+<meta_attributes id="shared" score="5"><nvpair id="role" name="target-role" value="Started"/></meta_attributes></template>
+<primitive id="refers" class="ocf" provider="pacemaker" type="Dummy">
+<meta_attributes id="refers-meta_attributes"/><meta_attributes id-ref="shared"/></primitive>
+<primitive id="inherits" template="t"/><group id="g"><primitive id="member" template="t"/></group>`
+	for target, affected := range map[string]string{"refers": "refers", "inherits": "inherits", "g": "member"} {
+		b := newFixture(t)
+		if err := os.WriteFile(b.path, []byte(strings.Replace(site, "<resources>", resources, 1)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, role := range []string{"Stopped", "Started"} {
+			b.must("-r " + target + " --meta -p target-role -v " + role)
+			c, err := status.Unpack(b.root(), status.Settings{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := c.FindResource(affected, status.MatchBasename).Meta["target-role"]; got != role {
+				t.Errorf("%s: the target-role is %q, want %q", affected, got, role)
+			}
+		}
+	}
+}
