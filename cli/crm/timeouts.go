@@ -82,11 +82,12 @@ func defaultTimeouts(ctx context.Context, sh *shell, args []string) error {
 			setTimeouts(conf, o, sh.cachedAgents().metadataOf(ctx, a))
 		}
 	}
+	sh.printNotes()
 	return errors.Join(wrong...)
 }
 
 // setTimeouts sets the timeouts of a primitive's operations to the advised values, and adds start
-// and stop operations if they are missing.
+// and stop operations if they are missing. An inherited start or stop operation keeps its other settings.
 func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {
@@ -102,6 +103,9 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 		op := document.New("op", "name", name)
 		t, ok := advisedTimeout(m, op)
 		if !ok {
+			if slices.ContainsFunc(conf.Operations(o.Element), func(e *etree.Element) bool { return document.Get(e, "name") == name }) {
+				continue // an inherited timeout is better than a guess
+			}
 			t = defaultTimeout
 		}
 		document.Set(op, "timeout", formatDuration(t))

@@ -76,6 +76,9 @@ func (sh *shell) changeOperations(ctx context.Context, args []string, change fun
 	if err != nil {
 		return err
 	}
+	for _, note := range conf.Notes() {
+		sh.info("%s", note)
+	}
 	if _, err := sh.submit(ctx, conf, commitMode{}); err != nil {
 		return err
 	}

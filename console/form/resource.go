@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/agents/metadata"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli/crm/config"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -186,14 +187,9 @@ func (f *Form) operations(e *etree.Element) {
 		f.Groups = append(f.Groups, g)
 	}
 	f.finish = func() error {
-		if len(added.Attr) > 0 {
-			if document.Get(added, "name") == "" {
-				return errors.New("the new operation needs a name")
-			}
-			if document.Child(e, "operations") == nil {
-				document.Add(e, "operations")
-			}
-			document.Child(e, "operations").AddChild(added)
+		isAdded := len(added.Attr) > 0
+		if isAdded && document.Get(added, "name") == "" {
+			return errors.New("the new operation needs a name")
 		}
 		for _, op := range ops {
 			interval := cmp.Or(document.Get(op, "interval"), "0s")
@@ -201,6 +197,10 @@ func (f *Form) operations(e *etree.Element) {
 			if document.ID(op) == "" {
 				document.Set(op, "id", f.freeID(document.ID(e)+"-"+document.Get(op, "name")+"-"+interval))
 			}
+		}
+		if isAdded {
+			document.Unset(added, "id") // the copy of an inherited operation may need this ID
+			config.AddOperationIn(f.root, e, added)
 		}
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
@@ -87,8 +88,8 @@ func (c *Config) Set(path, value string) error {
 	if len(parts) > 3 || slices.Contains(parts, "") {
 		return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 	}
-	if nv := findPair(o.Element, rest); nv != nil {
-		c.stateAttr(nv, "value", value)
+	if nv := c.findPair(o.Element, rest); nv != nil {
+		c.statePair(nv, value)
 		return nil
 	}
 	if len(parts) == 1 {
@@ -99,8 +100,8 @@ func (c *Config) Set(path, value string) error {
 		return err
 	}
 	name := parts[len(parts)-1]
-	if nv := findPair(op, name); nv != nil {
-		c.stateAttr(nv, "value", value)
+	if nv := c.findPair(op, name); nv != nil {
+		c.statePair(nv, value)
 		return nil
 	}
 	_, known := options.Lookup(options.OfOperation, name)
@@ -109,6 +110,19 @@ func (c *Config) Set(path, value string) error {
 	}
 	c.stateAttr(op, name, value)
 	return nil
+}
+
+// statePair changes the value of an nvpair, and notes if another set overrides it.
+func (c *Config) statePair(nv *etree.Element, value string) {
+	c.stateAttr(nv, "value", value)
+	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
+}
+
+// noteOverridden adds a note if another set overrides the value that a set gives to a name.
+func (c *Config) noteOverridden(set *etree.Element, name, value string) {
+	if text := rule.PrecedenceOf(c.root, set.Parent(), set.Tag).Unconditional().Overridden(document.ID(set), name, value); text != "" {
+		c.note("%s", text)
+	}
 }
 
 // Paths lists the paths that Set accepts.
@@ -131,10 +145,14 @@ func (c *Config) Paths() []string {
 }
 
 // findPair returns an nvpair with the given name, or nil. It prefers the element's own sets to those of its members
-// and operations.
-func findPair(e *etree.Element, name string) *etree.Element {
+// and operations. Among the unconditional sets of one type, it prefers the one that takes precedence.
+func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 	for set := range document.Children(e, "") {
 		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {
+			_, deciding := rule.PrecedenceOf(c.root, e, set.Tag).Unconditional().Source(name)
+			if own := pairs(e, set.Tag, name); slices.Contains(own, nv) && slices.Contains(own, deciding) {
+				return deciding
+			}
 			return nv
 		}
 	}

@@ -137,9 +137,13 @@ func (c *Config) Objects() []grammar.Object {
 	return out
 }
 
-// Sort sorts objects for display, by kind and then by ID.
+// Sort sorts objects for display, by kind and then by ID. Option sets of the same kind keep their order, because
+// it decides their precedence, and the text may be loaded again.
 func Sort(list []grammar.Object) {
 	slices.SortStableFunc(list, func(a, b grammar.Object) int {
+		if a.Kind == b.Kind && isOptions(a) {
+			return 0
+		}
 		return cmp.Or(cmp.Compare(a.Kind.Rank, b.Kind.Rank), cmp.Compare(a.ID, b.ID))
 	})
 }

@@ -21,7 +21,19 @@ func (c *Config) Define(list []string) error {
 	if err != nil {
 		return err
 	}
-	return c.state(o, c.create)
+	typed := slices.Collect(document.Children(o.Element, "nvpair")) // only an option set has such children
+	if err := c.state(o, c.create); err != nil {
+		return err
+	}
+	for _, nv := range typed {
+		if set, ok := c.Find(o.ID); ok {
+			c.noteOverridden(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
+		}
+	}
+	if o.Kind.Name == "node" || o.Kind.Name == "bundle" || c.remoteNodeOf(o.Element) != "" {
+		c.markRemoteNodes()
+	}
+	return nil
 }
 
 func (c *Config) create(o grammar.Object) error {
@@ -177,39 +189,66 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	document.Set(o.Element, "id", old.ID)
 	c.resolveIDRefs(o.Element)
 	c.assignIDs(o.Element, nil)
-	for _, set := range o.Element.ChildElements() {
-		if have := findMatchingSet(old.Element, set); have == nil {
-			old.Element.AddChild(set)
-		} else if document.Get(set, "id-ref") == "" {
-			c.mergePairs(have, set)
-		}
-	}
+	c.mergeSets(old.Element, o.Element)
 	return nil
 }
 
-// findMatchingSet returns the node's attribute set that has the same tag, id-ref and rule as a new
-// set, or nil if there is none. The caller merges the new set into the result, so that defining a node
-// twice does not duplicate its sets.
-func findMatchingSet(node, set *etree.Element) *etree.Element {
-	for have := range document.Children(node, set.Tag) {
-		if document.Get(have, "id-ref") == document.Get(set, "id-ref") &&
-			equalIgnoringIDs(document.Child(have, "rule"), document.Child(set, "rule")) {
-			return have
+// mergeSets merges the attribute sets of a node's definition into the node. If several sets match each other, they are
+// paired in order, so that loading a saved definition changes nothing.
+func (c *Config) mergeSets(node, typed *etree.Element) {
+	used := map[*etree.Element]bool{}
+	for _, set := range typed.ChildElements() {
+		like := matchingSets(node, set)
+		if len(like) == 0 {
+			node.AddChild(set)
+			used[set] = true
+			continue
 		}
+		for len(like) > 1 && used[like[0]] {
+			like = like[1:]
+		}
+		used[like[0]] = true
+		if document.Get(set, "id-ref") != "" {
+			continue
+		}
+		for nv := range document.Children(set, "nvpair") {
+			for _, other := range like[1:] { // the old value in one of these sets could override the new one
+				have := document.ChildWith(other, "nvpair", "name", document.Get(nv, "name"))
+				if value, valued := document.Lookup(nv, "value"); valued && document.ID(have) != "" {
+					document.Set(have, "value", value)
+				}
+			}
+		}
+		c.mergePairs(like[0], set)
 	}
-	return nil
 }
 
-// equalIgnoringIDs reports whether two rules or pairs are equal apart from their IDs. Either may be nil.
+// matchingSets returns the node's attribute sets that have the same tag, id-ref and rule as a new set, and the same
+// score if the new set has one. The caller merges the new set into them, so that defining a node twice does not
+// duplicate its sets.
+func matchingSets(node, set *etree.Element) []*etree.Element {
+	score := document.Get(set, "score")
+	return slices.DeleteFunc(slices.Collect(document.Children(node, set.Tag)), func(have *etree.Element) bool {
+		return document.Get(have, "id-ref") != document.Get(set, "id-ref") || score != "" && document.Get(have, "score") != score ||
+			!equalIgnoringIDs(document.Child(have, "rule"), document.Child(set, "rule"))
+	})
+}
+
+// equalIgnoringIDs reports whether two elements are equal apart from their IDs. Either may be nil.
 func equalIgnoringIDs(have, typed *etree.Element) bool {
 	if have == nil || typed == nil {
 		return have == typed
 	}
-	typed = document.Clone(typed)
-	for e := range document.All(typed, "") {
-		document.Unset(e, "id")
+	return grammar.Alike(have, withoutIDs(typed))
+}
+
+// withoutIDs returns a copy of an element in which neither it nor its descendants have an ID.
+func withoutIDs(e *etree.Element) *etree.Element {
+	e = document.Clone(e)
+	for x := range document.All(e, "") {
+		document.Unset(x, "id")
 	}
-	return grammar.Alike(have, typed)
+	return e
 }
 
 // mergePairs merges the name-value pairs of one set into another.
@@ -219,7 +258,7 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	for _, x := range from.ChildElements() {
 		have := document.Child(into, "rule")
 		if ref := document.Get(x, "id-ref"); x.Tag == "nvpair" && document.Get(x, "name") == "" {
-			have = document.ChildWith(into, x.Tag, "id-ref", ref)
+			have = findNamelessReference(into, ref)
 		} else if x.Tag != "rule" {
 			have = document.ChildWith(into, x.Tag, "name", document.Get(x, "name"))
 		}
@@ -233,6 +272,16 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 			into.RemoveChild(have)
 		}
 	}
+}
+
+// findNamelessReference returns the nvpair of a set that refers to the given ID without renaming it, or nil.
+func findNamelessReference(set *etree.Element, id string) *etree.Element {
+	for nv := range document.Children(set, "nvpair") {
+		if document.Get(nv, "id-ref") == id && document.Get(nv, "name") == "" {
+			return nv
+		}
+	}
+	return nil
 }
 
 // AddMonitor adds a recurring monitor to a primitive.
@@ -254,14 +303,4 @@ func (c *Config) AddMonitor(list []string) error {
 	}
 	c.AddOperation(o, m.Op)
 	return nil
-}
-
-// AddOperation adds an operation to a primitive.
-func (c *Config) AddOperation(o grammar.Object, op *etree.Element) {
-	ops := document.Child(o.Element, "operations")
-	if ops == nil {
-		ops = document.Add(o.Element, "operations")
-	}
-	ops.AddChild(op)
-	c.assignIDs(o.Element, nil)
 }

@@ -89,6 +89,7 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 			return err
 		}
 	}
+	c.markRemoteNodes()
 	return nil
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cli/crm/grammar"
-	"github.com/quorate/quorate/internal/value"
 )
 
 // Resources returns the resources with the given IDs. A tag is expanded to the resources that it
@@ -49,11 +49,26 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 		if inner == rsc || !grammar.IsResource(inner) {
 			continue
 		}
-		for _, nv := range pairs(inner, "meta_attributes", name) {
-			if has := document.Get(nv, "value"); has == value || overrule(document.ID(inner), has) {
-				c.dropPair(nv)
-			}
+		c.overruleMember(inner, name, value, overrule)
+	}
+}
+
+// overruleMember makes a member of a group or clone follow the value that SetMeta has given to its parent.
+func (c *Config) overruleMember(member *etree.Element, name, value string, overrule func(id, has string) bool) {
+	const tag = "meta_attributes"
+	own, kept := pairs(member, tag, name), false
+	for _, nv := range own {
+		if has := document.Get(nv, "value"); has == value || overrule(document.ID(member), has) {
+			c.dropPair(nv)
+		} else {
+			kept = true
 		}
+	}
+	// A value that comes from a template or a reference cannot be removed, so it is overridden.
+	_, nv := rule.PrecedenceOf(c.root, member, tag).Unconditional().Source(name)
+	has := document.Get(nv, "value")
+	if nv != nil && !kept && has != value && (len(own) > 0 || overrule(document.ID(member), has)) {
+		c.setPair(member, tag, "", name, value)
 	}
 }
 
@@ -67,58 +82,6 @@ func (c *Config) SetNodeAttribute(node, name, value string) {
 		c.invalidate()
 	}
 	c.setPair(e, "instance_attributes", "nodes-"+document.ID(e), name, value)
-}
-
-// Trace enables agent tracing for a primitive's operations, selected by name and interval. An empty
-// name selects start, stop and all configured operations. An empty interval matches any interval.
-// If dir is not empty, the traces are written there.
-func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
-	needed := []string{name}
-	if name == "" {
-		needed = []string{"start", "stop"}
-	}
-	for _, n := range needed {
-		if len(operations(rsc, n, interval)) > 0 {
-			continue
-		}
-		if interval != "0" && (n == "monitor" || interval != "") {
-			return fmt.Errorf("%s has no matching %s operation to trace; run configure show %[1]s to list its operations",
-				document.ID(rsc), n)
-		}
-		c.AddOperation(grammar.ObjectOf(rsc, ""), document.New("op", "name", n, "interval", "0"))
-	}
-	for _, op := range operations(rsc, name, interval) {
-		c.setPair(op, "instance_attributes", "", "trace_ra", "1")
-		if dir != "" {
-			c.setPair(op, "instance_attributes", "", "trace_dir", dir)
-		}
-	}
-	return nil
-}
-
-// Untrace undoes Trace. It also removes any operation that existed only to hold the trace settings.
-func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
-	for _, op := range operations(rsc, name, interval) {
-		traced := slices.Concat(pairs(op, "instance_attributes", "trace_ra"), pairs(op, "instance_attributes", "trace_dir"))
-		for _, nv := range traced {
-			c.dropPair(nv)
-		}
-		const least = 3 // every operation has an id, a name and an interval
-		if all := op.Parent(); len(traced) > 0 && len(op.Child) == 0 && len(op.Attr) == least && document.Get(op, "interval") == "0" {
-			all.RemoveChild(op)
-			if len(all.Child)+len(all.Attr) == 0 {
-				rsc.RemoveChild(all)
-			}
-		}
-	}
-}
-
-func operations(rsc *etree.Element, name, interval string) []*etree.Element {
-	want, valid := value.Duration(interval)
-	return slices.DeleteFunc(slices.Collect(document.All(rsc, "op")), func(op *etree.Element) bool {
-		has, _ := value.Duration(document.Get(op, "interval"))
-		return name != "" && document.Get(op, "name") != name || interval != "" && (!valid || has != want)
-	})
 }
 
 // unconditionalSets returns the element's sets that have neither an id-ref nor a rule.
@@ -138,34 +101,42 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a name-value pair on an element. It considers only the element's unconditional
-// attribute sets, which have neither a rule nor an id-ref. It updates the pair in every such set that
-// has it. If none has it, the pair is added to the first one that no other element shares.
+// setPair sets a name-value pair on an element so that it takes effect. It updates the pair in each of the element's
+// unconditional sets that has it. If there is no such pair, or another set overrides it, the pair goes into the first
+// unconditional set that prevails and that no other element shares.
 //
 // If the element has no such set, setPair creates one, with the given ID if that ID is free.
-// The new set is inserted before the others, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
-	if found := pairs(e, tag, name); len(found) > 0 {
-		for _, nv := range found {
-			document.Set(nv, "value", value)
-		}
+	found := pairs(e, tag, name)
+	for _, nv := range found {
+		document.Unset(nv, "id-ref")
+		document.Set(nv, "value", value)
+	}
+	defer c.assignIDs(e, nil)
+	order := rule.PrecedenceOf(c.root, e, tag)
+	if _, deciding := order.Source(name); slices.Contains(found, deciding) {
 		return
 	}
 	own := slices.DeleteFunc(unconditionalSets(e, tag), func(set *etree.Element) bool { return attrs.IsShared(c.Root(), set) })
-	if len(own) == 0 {
-		set, at := document.New(tag), len(e.Child)
-		if setID != "" && !c.taken(setID) {
-			document.Set(set, "id", setID)
+	for _, nv := range found {
+		if slices.Contains(own, nv.Parent()) {
+			c.dropPair(nv) // crm_resource and crm_attribute refuse to change a name that two sets have
 		}
-		if first := document.Child(e, tag); first != nil {
-			at = first.Index()
-		}
-		e.InsertChildAt(at, set)
-		c.assignIDs(e, nil)
-		own = append(own, set)
 	}
-	document.Add(own[0], "nvpair", "name", name, "value", value)
-	c.assignIDs(e, nil)
+	at := slices.IndexFunc(own, func(set *etree.Element) bool { return order.Prevails(set, name) })
+	if at >= 0 {
+		document.Add(own[at], "nvpair", "name", name, "value", value)
+		return
+	}
+	set, end := order.NewSet(tag, name), len(e.Child)
+	if setID != "" && !c.taken(setID) {
+		document.Set(set, "id", setID)
+	}
+	for other := range document.Children(e, tag) {
+		end = other.Index() + 1
+	}
+	e.InsertChildAt(end, set)
+	document.Add(set, "nvpair", "name", name, "value", value)
 }
 
 func (c *Config) dropPair(nv *etree.Element) {

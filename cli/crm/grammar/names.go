@@ -116,7 +116,7 @@ func (o previousChildren) take(e *etree.Element) *etree.Element {
 
 func partKey(e *etree.Element) string {
 	key := []string{e.Tag}
-	for _, name := range []string{"name", "interval", "target", "index"} {
+	for _, name := range []string{"name", "interval", "target", "index", "id-ref"} {
 		key = append(key, document.Get(e, name))
 	}
 	return strings.Join(key, "\x00")
