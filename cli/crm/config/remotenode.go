@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// markRemoteNodes gives the type "remote" to each new entry of a remote or guest node that has no type. Such an entry
+// markRemoteNodes sets the type "remote" on each new entry of a remote or guest node that has no type. Such an entry
 // would describe a cluster node that has never been seen, and the cluster would fence it.
 func (c *Config) markRemoteNodes() {
 	known := document.Section(c.base, "nodes")
