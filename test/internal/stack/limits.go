@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// Some known limits of docs/operations/guarantees.md depend on the outcome of a race, so a generator cannot avoid them
+// Some known limits of docs/operations/limits.md depend on the outcome of a race, so a generator cannot avoid them
 // without giving up splits altogether. The checkers report them like any other failure, and this file recognizes them.
 
 // Each of these values of [Failure.Limit] stands for one entry under "Known limits".
