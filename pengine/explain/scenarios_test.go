@@ -203,6 +203,29 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
+// With quorum, the plan would restart "last". Its start would never run, however, because the recovery of "base" waits
+// for the group to stop, which the unmanaged member prevents.
+func TestNoChangeIsSuggestedIfItsPlanCannotBeCompleted(t *testing.T) {
+	s := scenario{
+		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,
+		cons:      `<rsc_order id="c" first="base" then="g"/>`,
+		running:   "base@node1 first@node2 last@node2",
+		ops:       map[string]string{"base@node1": historyEntryXML("base", "monitor", "10000", "node1", 4, 7, 0)},
+		transient: map[string]string{"node1": "fail-count-base#monitor_10000=1"},
+		noQuorum:  true,
+	}
+	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
+	a, err := explain.Explain(in, explain.Question{Resource: "last"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range a.Changes {
+		if why := verifyChange(t, in, c); why != "" {
+			t.Errorf("%v does not hold: %s\n%s", c.Effect, why, a.Text())
+		}
+	}
+}
+
 func TestUnknownNamesAreRejected(t *testing.T) {
 	s := scenario{rsc: dummy("web", "")}
 	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}

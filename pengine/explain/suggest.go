@@ -139,14 +139,14 @@ func (x *search) tryCombinedEdits(edits []Edit) []Change {
 }
 
 // tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports
-// whether the result meets the search's goal.
+// whether the result meets the search's goal. A plan that cannot be completed for the subject does not.
 func (x *search) tryEdits(edits ...Edit) (Effect, bool) {
 	v := x.scheduleWithEdits(edits...)
 	if v == nil {
 		return Effect{}, false
 	}
 	s := v.findSubject(x.subject.name)
-	if s == nil {
+	if s == nil || slices.ContainsFunc(s.prims, func(t *sched.ResourceTrace) bool { return t.Stalled }) {
 		return Effect{}, false
 	}
 	return x.goal.isMet(x.subject.name, v.outcomes(s))

@@ -169,6 +169,9 @@ type ResourceTrace struct {
 	// Unplaced is the reason why the scheduler withdrew the resource's node assignment. It is nil
 	// if no assignment was withdrawn.
 	Unplaced *Cause
+	// Stalled reports that the graph contains a start, stop, promotion or demotion of the resource that
+	// never runs, because it waits for a missing action or is part of a cycle.
+	Stalled bool
 }
 
 // Trace returns the traces of all resources and their descendants in configuration order. It
@@ -178,9 +181,12 @@ func (r *Result) Trace() []ResourceTrace {
 		return nil
 	}
 	var out []ResourceTrace
+	waiting := r.s.actionsWaitingForever()
 	var walk func(*rsc)
 	walk = func(x *rsc) {
-		out = append(out, x.trace())
+		t := x.trace()
+		t.Stalled = slices.ContainsFunc(x.actions, func(a *action) bool { return waiting[a] && a.changesService() })
+		out = append(out, t)
 		for _, k := range x.children {
 			walk(k)
 		}
