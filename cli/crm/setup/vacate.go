@@ -15,7 +15,7 @@ import (
 
 // RemovalSkipsFencing reports whether a node may still run resources that the cluster would start elsewhere, without
 // fencing the node, once the node is removed. That is true of a lost node, and of a node that has left its resources
-// running because they were in maintenance or unmanaged. Fence devices do not count, because they have no process.
+// running because they were in maintenance or unmanaged. Fence devices are ignored, because they have no process.
 func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 	isService := func(r *status.Resource) bool { return r == nil || !r.Is(status.FenceDevice) }
 	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }

@@ -48,7 +48,7 @@ func (st *fencingStatus) exposeLie() {
 
 // waiveDeceivedCopies exempts the copies of a resource that the holder of a connection cannot know of, because a device
 // has falsely reported fencing their machines. Call it when the holder orders a start or promotion on the remote
-// machine, because the order cannot be taken back if the lie is exposed before it arrives.
+// machine, because the order cannot be withdrawn if the lie is exposed before it arrives.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {
