@@ -487,10 +487,10 @@ func (c *Cluster) mergeTemplate(r *Resource) error {
 	if base != nil && own != nil {
 		have := map[string]bool{}
 		for op := range document.Children(own, "") {
-			have[templateOpKey(op)] = true
+			have[TemplateOpKey(op)] = true
 		}
 		for op := range document.Children(base, "") {
-			if !have[templateOpKey(op)] {
+			if !have[TemplateOpKey(op)] {
 				own.AddChild(document.Clone(op))
 			}
 		}
@@ -500,7 +500,9 @@ func (c *Cluster) mergeTemplate(r *Resource) error {
 	return nil
 }
 
-func templateOpKey(op *etree.Element) string {
+// TemplateOpKey returns the name and role of an operation, as they are compared when a template is merged. An operation
+// of a primitive overrides all operations of the template with the same key, whatever their intervals.
+func TemplateOpKey(op *etree.Element) string {
 	role := document.Get(op, "role")
 	switch ParseRole(role) {
 	case RoleStarted, RoleUnpromoted, RoleUnknown:

@@ -41,20 +41,10 @@ func (c *Config) templateOperations(rsc *etree.Element) []*etree.Element {
 	return c.listedOperations(document.ChildWith(c.section("resources", false), "template", "id", id))
 }
 
-// overrideKey returns the name and role of an operation, as the scheduler compares them when it merges a template. An
-// operation of a primitive overrides all operations of the template with the same key, whatever their intervals.
-func overrideKey(op *etree.Element) [2]string {
-	role := document.Get(op, "role")
-	if r := status.ParseRole(role); r == status.RoleStarted || r == status.RoleUnpromoted || role == "Unknown" {
-		role = ""
-	}
-	return [2]string{document.Get(op, "name"), role}
-}
-
 // withSameKey returns the listed operations that op would override if they belonged to a template.
 func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(list), func(other *etree.Element) bool {
-		return overrideKey(other) != overrideKey(op)
+		return status.TemplateOpKey(other) != status.TemplateOpKey(op)
 	})
 }
 
