@@ -115,10 +115,14 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 //
 // After its start has succeeded, a oneshot service has no command left that could fail, except those of the stop. The
 // exit status of those commands is not used, because systemd forgets it in a daemon reload.
+//
+// Each attempt to start a unit begins with a check of its conditions. The attempt can then fail without the unit ever
+// becoming "activating", for example if an EnvironmentFile= is missing.
 func (c *connection) hasFailedStop(ctx context.Context, name string, properties map[string]any) (bool, error) {
+	attempted, _ := properties["ConditionTimestampMonotonic"].(uint64)
 	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
 	started, _ := properties["ActiveEnterTimestampMonotonic"].(uint64)
-	if filepath.Ext(name) != ".service" || properties["ActiveState"] != "failed" || started < began {
+	if filepath.Ext(name) != ".service" || properties["ActiveState"] != "failed" || started < max(attempted, began) {
 		return false, nil
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, "Service")

@@ -243,7 +243,8 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
 	if u.stopFailed {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s may still be active because its stop command failed", name)
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s may still be active because its stop command failed or its processes had to be killed", name)
 	}
 	if len(u.survivors) > 0 {
 		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.

@@ -23,6 +23,7 @@ func TestOneshotUnitDoesNotMoveIfItsStopCommandFails(t *testing.T) {
 		{"failing", "ExecStop=/bin/false", false},
 		{"hanging", "ExecStop=/bin/sleep infinity\nTimeoutStopSec=1", false},
 		{"unstartable", "ExecStartPre=/bin/test ! -e /run/broken\nExecStop=/bin/false", true},
+		{"unconfigured", "EnvironmentFile=/run/environment\nExecStop=/bin/true", true},
 	}
 	c := newCluster(t, 2)
 	source, target := c.Node(1), c.Node(2)
@@ -37,6 +38,7 @@ func TestOneshotUnitDoesNotMoveIfItsStopCommandFails(t *testing.T) {
 		resources += fmt.Sprintf(`<primitive id="%s" class="systemd" type="%[1]s"/>`, u.name)
 	}
 	c.run(source, "touch", "/run/broken")
+	c.run(target, "touch", "/run/environment")
 	c.start(source, target)
 	c.awaitOnline(source, target)
 	c.run(source, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
