@@ -26,18 +26,21 @@ type overtakenFencing struct {
 // overtakenFencings holds an entry for each lowercase target whose fencing has been overtaken.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteResult records a result if the devices have succeeded, but the target may have returned since the order. A
-// withdrawn result names a device only in that case.
+// noteResult records the end of a fencing. The fencing was overtaken if the devices have succeeded, but the target may
+// have returned since the order. A withdrawn result names a device only in that case.
 func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
-	isOvertaken := e.Back || e.Withdrawn() && e.Device != ""
-	if !isOvertaken || e.Action == "on" || e.Manual() {
+	if e.Action == "on" || e.Manual() {
 		return
 	}
-	key := strings.ToLower(e.Target)
-	if f := o[key]; f == nil {
+	key, isOvertaken := strings.ToLower(e.Target), e.Back || e.Withdrawn() && e.Device != ""
+	switch f := o[key]; {
+	case f == nil && isOvertaken:
 		o[key] = &overtakenFencing{}
-	} else if f.isRepeating {
+	case f == nil || !f.isRepeating:
+	case isOvertaken:
 		f.isRepeating, f.pauseUntil = false, now+(now-f.repeatedAt)
+	case e.State == fencing.StateFailed:
+		f.isRepeating = false // The duration of a failed attempt says nothing about how long the node takes to return.
 	}
 }
 
