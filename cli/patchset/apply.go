@@ -41,8 +41,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	top := &etree.Element{}
 	top.AddChild(document.Clone(root))
 	var late []placement
+	comments := movedComments(top, diff)
 	for change := range document.Children(diff, "change") {
-		at, err := applyChange(top, change)
+		at, err := applyChange(top, change, comments[change])
 		if err != nil {
 			return nil, err
 		}
@@ -92,10 +93,24 @@ type placement struct {
 	what     etree.Token
 }
 
+// movedComments returns the comment that each move of a comment addresses. Such a comment has the same position in
+// the old and the new document, and moves only relative to its siblings. It must therefore be looked up before any
+// change is applied.
+func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
+	comments := map[*etree.Element]*etree.Comment{}
+	for change := range document.Children(diff, "change") {
+		position, err := strconv.Atoi(document.Get(change, "position"))
+		if err == nil && document.Get(change, "operation") == "move" {
+			comments[change], _ = find(top, document.Get(change, "path"), position).(*etree.Comment)
+		}
+	}
+	return comments
+}
+
 // applyChange applies one change of a patchset. Deletions and modifications take effect
 // immediately. Creations and moves are deferred: applyChange returns a placement, which the caller
-// applies later.
-func applyChange(top, change *etree.Element) (placement, error) {
+// applies later. The last argument is the change's entry in [movedComments], or nil.
+func applyChange(top, change *etree.Element, comment *etree.Comment) (placement, error) {
 	operation := document.Get(change, "operation")
 	position, err := strconv.Atoi(document.Get(change, "position"))
 	if err != nil || position < 0 {
@@ -108,6 +123,9 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	target, err := findTarget(top, change, commentAt)
 	if err != nil {
 		return placement{}, err
+	}
+	if comment != nil && comment.Parent() != nil {
+		target = comment
 	}
 	if target == nil {
 		if operation == "delete" {

@@ -121,3 +121,16 @@ func TestGeneratedPatchsetReproducesTheTargetDocument(t *testing.T) {
 		}
 	})
 }
+
+func TestMovedCommentLeavesTheOrderOfMembers(t *testing.T) {
+	for from, to := range map[string]string{"*ab*c": "*da*bc", "*abc*de": "*fb*dace", "abc": "dabc"} {
+		a, b := mustParse(t, group(from)), mustParse(t, group(to))
+		got, err := Apply(a, Make(a, b, true))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !document.Equal(got, b) {
+			t.Errorf("%s to %s gave %s", from, to, document.Compact(got))
+		}
+	}
+}
