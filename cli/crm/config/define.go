@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -167,6 +168,13 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
 	old, ok := c.findNode(name)
 	if !ok {
+		// The cluster would fence the new node because it has never seen it. Fence devices ignore case, so they
+		// would switch off the existing node.
+		for _, known := range c.Context().Nodes {
+			if strings.EqualFold(known, name) {
+				return fmt.Errorf("node %s differs only in case from the existing node %s; use that spelling", name, known)
+			}
+		}
 		if other, used := c.Find(id); used && id != "" && (other.Kind == o.Kind || id != name) {
 			return fmt.Errorf("node %s cannot have id %s, because node %s already has it",
 				name, id, document.Get(other.Element, "uname"))
