@@ -104,3 +104,18 @@ func TestOverriddenDefaultIsNoted(t *testing.T) {
 		t.Errorf("the notes are %q", notes)
 	}
 }
+
+func TestMetaAttributeOfGroupSparesWhatAMemberShares(t *testing.T) {
+	for _, shared := range []string{"Stopped", "Started"} {
+		for _, reference := range []string{"$id-ref=shared", "@role"} {
+			c := configured(t, "primitive db ocf:pacemaker:Dummy meta $id=shared $role:target-role="+shared+"\ngroup g db\n"+
+				"primitive other ocf:pacemaker:Dummy meta "+reference+"\n")
+			g, _ := c.Find("g")
+			for _, role := range []string{"Stopped", "Stopped", "Started", "Stopped"} {
+				c.SetMeta(g.Element, "target-role", role, func(string, string) bool { return true })
+				checkRole(t, c, "db", role)
+				checkRole(t, c, "other", shared)
+			}
+		}
+	}
+}

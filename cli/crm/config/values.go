@@ -56,7 +56,7 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 // overruleMember makes a member of a group or clone follow the value that SetMeta has given to its parent.
 func (c *Config) overruleMember(member *etree.Element, name, value string, overrule func(id, has string) bool) {
 	const tag = "meta_attributes"
-	own, kept := pairs(member, tag, name), false
+	own, kept := slices.DeleteFunc(pairs(member, tag, name), c.isShared), false
 	for _, nv := range own {
 		if has := document.Get(nv, "value"); has == value || overrule(document.ID(member), has) {
 			c.dropPair(nv)
@@ -64,12 +64,17 @@ func (c *Config) overruleMember(member *etree.Element, name, value string, overr
 			kept = true
 		}
 	}
-	// A value that comes from a template or a reference cannot be removed, so it is overridden.
+	// A value that is shared, or that comes from a template or a reference, cannot be removed, so it is overridden.
 	_, nv := rule.PrecedenceOf(c.root, member, tag).Unconditional().Source(name)
 	has := document.Get(nv, "value")
 	if nv != nil && !kept && has != value && (len(own) > 0 || overrule(document.ID(member), has)) {
-		c.setPair(member, tag, "", name, value)
+		c.addPair(member, tag, "", name, value)
 	}
+}
+
+// isShared reports whether another element refers to an nvpair or to its set.
+func (c *Config) isShared(nv *etree.Element) bool {
+	return attrs.IsShared(c.root, nv) || attrs.IsShared(c.root, nv.Parent())
 }
 
 // SetNodeAttribute sets a permanent attribute of a node. A node that is missing from the nodes section
@@ -102,27 +107,29 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 }
 
 // setPair sets a name-value pair on an element so that it takes effect. It updates the pair in each of the element's
-// unconditional sets that has it. If there is no such pair, or another set overrides it, the pair goes into the first
-// unconditional set that prevails and that no other element shares.
-//
-// If the element has no such set, setPair creates one, with the given ID if that ID is free.
+// unconditional sets that has it. If there is no such pair, or another set overrides it, setPair adds one.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	found := pairs(e, tag, name)
 	for _, nv := range found {
 		document.Unset(nv, "id-ref")
 		document.Set(nv, "value", value)
 	}
-	defer c.assignIDs(e, nil)
-	order := rule.PrecedenceOf(c.root, e, tag)
-	if _, deciding := order.Source(name); slices.Contains(found, deciding) {
+	if _, deciding := rule.PrecedenceOf(c.root, e, tag).Source(name); slices.Contains(found, deciding) {
+		c.assignIDs(e, nil)
 		return
 	}
-	own := slices.DeleteFunc(unconditionalSets(e, tag), func(set *etree.Element) bool { return attrs.IsShared(c.Root(), set) })
-	for _, nv := range found {
-		if slices.Contains(own, nv.Parent()) {
-			c.dropPair(nv) // crm_resource and crm_attribute refuse to change a name that two sets have
-		}
+	for _, nv := range slices.DeleteFunc(found, c.isShared) {
+		c.dropPair(nv) // crm_resource and crm_attribute refuse to change a name that two sets have
 	}
+	c.addPair(e, tag, setID, name, value)
+}
+
+// addPair adds a name-value pair to the element's first unconditional set that prevails and that no other element
+// shares. If the element has no such set, addPair creates one, with the given ID if that ID is free.
+func (c *Config) addPair(e *etree.Element, tag, setID, name, value string) {
+	defer c.assignIDs(e, nil)
+	order := rule.PrecedenceOf(c.root, e, tag)
+	own := slices.DeleteFunc(unconditionalSets(e, tag), func(set *etree.Element) bool { return attrs.IsShared(c.Root(), set) })
 	at := slices.IndexFunc(own, func(set *etree.Element) bool { return order.Prevails(set, name) })
 	if at >= 0 {
 		document.Add(own[at], "nvpair", "name", name, "value", value)
