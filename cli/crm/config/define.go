@@ -259,8 +259,11 @@ func withoutIDs(e *etree.Element) *etree.Element {
 	return e
 }
 
-// mergePairs merges the name-value pairs of one set into another.
+// mergePairs merges the name-value pairs of one set into another, together with its rule and score if it has them.
 func (c *Config) mergePairs(into, from *etree.Element) {
+	if score, ok := document.Lookup(from, "score"); ok {
+		document.Set(into, "score", score)
+	}
 	document.Set(from, "id", document.ID(into))
 	c.assignIDs(from, nil)
 	for _, x := range from.ChildElements() {

@@ -187,14 +187,15 @@ func (c *Config) Replace(list []grammar.Object) error {
 
 // Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched,
 // so their resources keep running. Option sets, such as the cluster properties, are merged: an option
-// that the list omits keeps its value.
+// that the list omits keeps its value. A set is replaced instead if the list omits its rule or score.
 //
 // Nodes are an exception: a node that is not listed is kept, unless the second argument is true.
 // Deleting it is rarely useful, because the cluster would add the node again without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
-	if err := c.Update(list); err != nil {
+	push := func(o grammar.Object) error { return c.applyOne(o, !c.omitsRuleOrScore(o)) }
+	if err := c.apply(list, func(o grammar.Object) error { return c.state(o, push) }); err != nil {
 		return err
 	}
 	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
@@ -205,7 +206,15 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	return nil
 }
 
-// deleteUnlisted deletes each object that appears in the old list but not in the new list.
+// omitsRuleOrScore reports whether a definition lacks the rule or the score of the existing option set with its ID.
+func (c *Config) omitsRuleOrScore(o grammar.Object) bool {
+	old, ok := c.findCounterpart(o)
+	return ok && isOptions(o) && (document.Child(old.Element, "rule") != nil && document.Child(o.Element, "rule") == nil ||
+		document.Get(old.Element, "score") != "" && document.Get(o.Element, "score") == "")
+}
+
+// deleteUnlisted deletes each object that appears in the old list but not in the new list. It refuses to delete a
+// template that a remaining primitive uses, because the primitive would be deleted with it.
 func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {
@@ -213,11 +222,22 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 			keep[now.Element] = true
 		}
 	}
+	old = slices.DeleteFunc(slices.Clone(old), func(o grammar.Object) bool {
+		now, ok := c.findCounterpart(o)
+		return !ok || keep[now.Element]
+	})
+	for _, o := range old {
+		for _, user := range c.TemplateUsers(o.ID) {
+			if !slices.ContainsFunc(old, func(deleted grammar.Object) bool { return deleted.ID == user }) {
+				return fmt.Errorf("cannot delete the template %s, because %s still uses it", o.ID, user)
+			}
+		}
+	}
 	// Constraints come first, so that the members of a deleted group do not inherit those that are deleted too.
 	constraints := slices.DeleteFunc(slices.Clone(old), func(o grammar.Object) bool { return o.Kind.Section != "constraints" })
 	for _, o := range slices.Concat(constraints, old) {
 		now, ok := c.findCounterpart(o) // the object may already have been deleted along with another one
-		if !ok || keep[now.Element] {
+		if !ok {
 			continue
 		}
 		if o.Kind.Name == "node" {

@@ -119,3 +119,32 @@ func TestMetaAttributeOfGroupSparesWhatAMemberShares(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadChangesTheRuleAndScoreOfAnOptionSet(t *testing.T) {
+	const (
+		plain       = "property hold: priority=1"
+		conditional = "property hold: rule date lt 2020-01-01 priority=1"
+		scored      = `xml <cluster_property_set id="hold" score="10">` +
+			`<nvpair name="priority" value="1" id="hold-priority"/></cluster_property_set>`
+	)
+	push := func(c *Config, list []grammar.Object) error { return c.Push(list, false) }
+	for name, tc := range map[string]struct {
+		load            func(*Config, []grammar.Object) error
+		had, file, want string
+	}{
+		"push removes a rule":   {push, conditional + " is-managed=false", plain, plain},
+		"push removes a score":  {push, scored, plain, plain},
+		"push adds a score":     {push, plain, scored, scored},
+		"push keeps a value":    {push, conditional + " is-managed=false", conditional, conditional + " is-managed=false"},
+		"update adds a score":   {(*Config).Update, plain, scored, scored},
+		"update keeps the rule": {(*Config).Update, conditional, plain, conditional},
+	} {
+		c := configured(t, tc.had+"\n")
+		if err := tc.load(c, mustRead(t, c, tc.file+"\n")); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got, want := c.Line("hold", nil), configured(t, tc.want+"\n").Line("hold", nil); got != want || got == "" {
+			t.Errorf("%s: the set is %q, want %q", name, got, want)
+		}
+	}
+}

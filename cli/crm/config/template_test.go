@@ -104,3 +104,24 @@ func TestChangingOperationsKeepsReferencedOnes(t *testing.T) {
 		t.Errorf("the primitives are now %q and %q", got, c.Line("web", nil))
 	}
 }
+
+func TestOmittingATemplateDeletesNoPrimitiveThatIsKept(t *testing.T) {
+	c := configured(t, templated)
+	before := document.Clone(c.Root())
+	template, _ := c.Find("slow")
+	if err := c.Exchange([]grammar.Object{template}, mustRead(t, c, "rsc_template renamed ocf:pacemaker:Dummy\n")); err == nil {
+		t.Error("an edit deleted a template that is in use")
+	}
+	if err := c.Push(mustRead(t, c, "primitive db @slow\n"), false); err == nil {
+		t.Error("a push deleted a template that is in use")
+	}
+	if !document.Equal(before, c.Root()) {
+		t.Errorf("the configuration is now %s", document.Compact(c.Root()))
+	}
+	for _, file := range []string{"primitive db ocf:pacemaker:Dummy\n", "primitive web ocf:pacemaker:Dummy\n"} {
+		c := configured(t, templated)
+		if err := c.Push(mustRead(t, c, file), false); err != nil || c.Taken("slow") {
+			t.Errorf("%q did not delete the unused template: %v", file, err)
+		}
+	}
+}
