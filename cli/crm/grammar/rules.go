@@ -222,7 +222,7 @@ func expressionText(e *etree.Element) []string {
 	if op == "defined" || op == "not_defined" {
 		return []string{op, attr}
 	}
-	if typ := document.Get(e, "type"); typ != "" && typ != "string" {
+	if typ := document.Get(e, "type"); typ != "" && (typ != "string" || comparesNumbersByDefault(e)) {
 		op = typ + ":" + op
 	}
 	value := words.Quote(document.Get(e, "value"))
@@ -230,6 +230,11 @@ func expressionText(e *etree.Element) []string {
 		value = from + "{" + document.Get(e, "value") + "}"
 	}
 	return []string{attr, op, value}
+}
+
+// comparesNumbersByDefault reports whether an expression compares its operands as numbers unless it has a type.
+func comparesNumbersByDefault(e *etree.Element) bool {
+	return slices.Contains([]string{"lt", "gt", "lte", "gte"}, strings.ToLower(document.Get(e, "operation")))
 }
 
 func dateText(e *etree.Element) []string {

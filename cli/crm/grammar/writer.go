@@ -67,14 +67,13 @@ func Text(ctx *Context, o Object, style Style) string {
 	var lines []string
 	for _, c := range o.Element.Child {
 		if c, ok := c.(*etree.Comment); ok {
-			lines = append(lines, "#"+strings.TrimPrefix(strings.TrimSpace(c.Data), "#"))
+			for line := range strings.SplitSeq(strings.TrimSpace(c.Data), "\n") {
+				lines = append(lines, "#"+strings.TrimPrefix(strings.TrimSpace(line), "#"))
+			}
 		}
 	}
 	w := writer{ctx: ctx, kind: o.Kind, refs: style.Refs, ids: style.IDs}
-	if o.Kind != nil {
-		o.Kind.write(&w, o.Element)
-	}
-	if o.Kind == nil || w.needsXML || !w.canRoundTrip(o) {
+	if !w.writeObject(o) {
 		return strings.Join(append(lines, rawText(o.Element, style)), "\n")
 	}
 	if style.Hide != nil {
@@ -91,10 +90,26 @@ func Text(ctx *Context, o Object, style Style) string {
 	return strings.Join(append(lines, strings.Join(w.clauses, separator)), "\n")
 }
 
+// NeedsXML reports whether [Text] formats an object as an xml command, which includes the object's members.
+func NeedsXML(ctx *Context, o Object) bool {
+	w := writer{ctx: ctx, kind: o.Kind}
+	return !w.writeObject(o)
+}
+
+// writeObject collects the clauses of an object, and reports whether they can express it.
+func (w *writer) writeObject(o Object) bool {
+	if o.Kind == nil {
+		return false
+	}
+	o.Kind.write(w, o.Element)
+	return !w.needsXML && w.canRoundTrip(o)
+}
+
 // canRoundTrip reports whether parsing the clauses reproduces the object.
 func (w *writer) canRoundTrip(o Object) bool {
-	list, err := words.Split(strings.Join(w.clauses, " "))
-	if err != nil {
+	text := strings.Join(w.clauses, " ")
+	list, err := words.Split(text)
+	if err != nil || strings.Contains(text, "\n") { // a line break ends a command, even inside quotes
 		return false
 	}
 	ctx := *w.ctx
@@ -111,8 +126,11 @@ var defaults = map[string][]string{
 	"expression":   {"type", "string"},
 }
 
-func isDefault(tag string, a etree.Attr) bool {
-	d := defaults[tag]
+func isDefault(e *etree.Element, a etree.Attr) bool {
+	if e.Tag == "expression" && comparesNumbersByDefault(e) {
+		return false
+	}
+	d := defaults[e.Tag]
 	for i := 0; i < len(d); i += 2 {
 		if d[i] == a.Key && d[i+1] == a.Value {
 			return true
@@ -129,7 +147,7 @@ func Alike(e, read *etree.Element) bool {
 	for _, a := range e.Attr {
 		v, ok := document.Lookup(read, a.FullKey())
 		switch {
-		case isDefault(e.Tag, a) && !ok:
+		case isDefault(e, a) && !ok:
 			continue
 		case a.Key == "id" && !ok:
 			continue
@@ -201,7 +219,7 @@ func rawText(e *etree.Element, style Style) string {
 func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
 	e = document.Clone(e)
 	for x := range document.All(e, "") {
-		x.Attr = slices.DeleteFunc(x.Attr, func(a etree.Attr) bool { return a.Key != "type" && isDefault(x.Tag, a) })
+		x.Attr = slices.DeleteFunc(x.Attr, func(a etree.Attr) bool { return a.Key != "type" && isDefault(x, a) })
 		if x.Tag == "nvpair" && hide != nil && hide(document.Get(x, "name")) && document.Get(x, "value") != "" {
 			document.Set(x, "value", maskedValue)
 		}
