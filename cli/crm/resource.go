@@ -390,11 +390,23 @@ func filterActive(root *etree.Element, conf *config.Config, ids []string) []stri
 	if err != nil {
 		return nil
 	}
+	// The instances of a clone have numbered IDs, and a bundle runs a container even if it has no primitive.
+	active := map[string]bool{}
+	var visit func([]*status.Resource)
+	visit = func(list []*status.Resource) {
+		for _, r := range list {
+			if len(r.Nodes(false)) > 0 {
+				active[status.StripInstance(r.ID)] = true
+				visit(r.Children)
+			}
+		}
+	}
+	visit(c.Resources)
 	var out []string
 	for _, id := range ids {
 		if o, ok := conf.Find(id); ok {
-			for p := range document.All(o.Element, "primitive") {
-				if len(activeOn(c, document.ID(p))) > 0 {
+			for e := range document.All(o.Element, "") {
+				if (e.Tag == "primitive" || e.Tag == "bundle") && active[document.ID(e)] {
 					out = append(out, id)
 					break
 				}
