@@ -332,12 +332,9 @@ func (sh *shell) printNotes() {
 }
 
 func remove(ctx context.Context, sh *shell, args []string) error {
-	force := sh.force
-	args = slices.DeleteFunc(slices.Clone(args), func(a string) bool {
-		force = force || a == "--force" || a == "-f"
-		return strings.HasPrefix(a, "-")
-	})
-	if len(args) == 0 {
+	args, force := takeWord(args, "--force", "-f")
+	force = force || sh.force
+	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
 	var wrong []error

@@ -89,6 +89,9 @@ func (c *Config) Set(path, value string) error {
 		return fmt.Errorf("Invalid path: %q; expected ID.[OPERATION.[INTERVAL.]]NAME", path)
 	}
 	if nv := c.findPair(o.Element, rest); nv != nil {
+		if owners := pairOwners(o.Element, rest); nv.Parent().Parent() != o.Element && len(owners) > 1 {
+			return fmt.Errorf("%s is ambiguous, because each of these has %s: %s", path, rest, strings.Join(owners, " "))
+		}
 		c.statePair(nv, value)
 		return nil
 	}
@@ -162,6 +165,17 @@ func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 		}
 	}
 	return nil
+}
+
+// pairOwners returns the IDs of the resources and operations within an element that have an nvpair with the given name.
+func pairOwners(e *etree.Element, name string) []string {
+	var ids []string
+	for nv := range document.All(e, "nvpair") {
+		if id := document.ID(nv.Parent().Parent()); document.Get(nv, "name") == name && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // findPathOwner finds the object whose ID is the longest prefix of path. IDs may themselves contain dots.
