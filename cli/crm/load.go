@@ -72,6 +72,7 @@ func load(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%w\nnothing was loaded from %s", err, args[1])
 	}
+	sh.printNotes()
 	if changed := config.Between(before, conf.Root()).ChangedIDs(); len(changed) > 0 {
 		sh.info("changed: %s", strings.Join(changed, " "))
 	} else {
@@ -118,13 +119,23 @@ func writeTemp(pattern, text string) (string, error) {
 	return f.Name(), nil
 }
 
+// parseEditedSelection parses the arguments of edit and filter. XML shows a resource together with its group or clone,
+// so the user may change or delete all of their members.
+func (sh *shell) parseEditedSelection(args []string) (selection, error) {
+	c, err := sh.parseSelection(args)
+	if err == nil && c.xml {
+		c.objects = sh.session.conf.DocumentObjects(c.objects)
+	}
+	return c, err
+}
+
 // edit opens the selected objects in an editor. If the result is invalid, it offers to edit again.
 func edit(ctx context.Context, sh *shell, args []string) error {
 	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
 	sh.interactive = true // the editor needs a terminal, so the user can also answer questions
-	c, err := sh.parseSelection(args)
+	c, err := sh.parseEditedSelection(args)
 	if err != nil {
 		return err
 	}
@@ -184,7 +195,7 @@ func filter(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return errors.New("configure.filter: expected a program: filter PROGRAM [xml] [ID…]")
 	}
-	c, err := sh.parseSelection(args[1:])
+	c, err := sh.parseEditedSelection(args[1:])
 	if err != nil {
 		return err
 	}

@@ -83,11 +83,30 @@ func (c *Config) Changed() bool {
 // Context returns the facts about the configuration that package grammar needs to parse and format
 // objects.
 func (c *Config) Context() *grammar.Context {
-	ctx := &grammar.Context{Provider: c.provider, OldACL: usesOldACLSyntax(document.Get(c.root, "validate-with"))}
+	ctx := &grammar.Context{Provider: c.providerOf, OldACL: usesOldACLSyntax(document.Get(c.root, "validate-with"))}
 	for n := range document.Children(c.section("nodes", false), "node") {
 		ctx.Nodes = append(ctx.Nodes, document.Get(n, "uname"))
 	}
 	return ctx
+}
+
+// providerOf returns the provider of an agent that is named only by its type. The text of an object omits the provider
+// heartbeat, so that one is chosen if the configuration uses it, even if this machine lacks the agent.
+func (c *Config) providerOf(typ string) string {
+	const omitted = "heartbeat"
+	if c.provider == nil {
+		return omitted
+	}
+	installed := c.provider(typ)
+	if installed == omitted {
+		return omitted
+	}
+	for e := range document.All(c.section("resources", false), "") {
+		if document.Get(e, "type") == typ && document.Get(e, "provider") == omitted {
+			return omitted
+		}
+	}
+	return installed
 }
 
 // usesOldACLSyntax reports whether the named schema is older than 2.0.

@@ -74,20 +74,21 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 // nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
 func (c *Config) Update(list []grammar.Object) error {
 	update := func(o grammar.Object) error { return c.applyOne(o, true) }
-	return c.apply(list, func(o grammar.Object) error { return c.state(o, update) })
+	return c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) })
 }
 
-// apply calls add for each listed object, members first. If that fails, the configuration is unchanged.
+// apply calls add for each object of a flat list, members first. If that fails, the configuration is unchanged.
 func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
-	list = flatten(list)
 	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
 	for _, o := range list {
 		if err := add(o); err != nil {
-			c.root, c.stated = before, stated
+			c.root, c.stated, c.notes = before, stated, nil
 			c.invalidate()
 			return err
 		}
+		// A new group may have deleted a constraint that the list has now defined again.
+		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
 	return nil
@@ -116,13 +117,19 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 		return c.create(o)
 	case old.Kind != o.Kind && !(grammar.IsResource(o.Element) && grammar.IsResource(old.Element)):
 		return fmt.Errorf("Cannot create %s with ID '%s': Found existing %s with same ID.", o.Kind.Name, o.ID, old.Kind.Name)
-	case grammar.Alike(withMemberPlaceholders(old.Element), o.Element):
+	case c.has(o):
 		return nil
 	}
 	if o.Kind.Name == "node" {
 		document.Set(o.Element, "id", old.ID)
 	}
 	return c.put(o, old.Element)
+}
+
+// has reports whether the configuration already contains a definition. The members of o must be placeholders.
+func (c *Config) has(o grammar.Object) bool {
+	old, ok := c.findCounterpart(o)
+	return ok && grammar.Alike(withMemberPlaceholders(old.Element), o.Element)
 }
 
 // withMemberPlaceholders returns a copy of an element in which nested resources are replaced by
@@ -146,34 +153,59 @@ func extractMembers(e *etree.Element) []*etree.Element {
 	return inside
 }
 
-// flatten turns nested resources, as they appear in XML, into separate objects. If a resource is
-// also defined on its own, that definition wins.
-func flatten(list []grammar.Object) []grammar.Object {
-	defined := map[string]bool{}
+// A definition is an object as it occurs in the input.
+type definition struct {
+	grammar.Object
+	inside string // the ID of the object whose XML contains the definition, or ""
+}
+
+// unnest turns nested resources, as they appear in XML, into separate definitions.
+func unnest(o grammar.Object, inside string) []definition {
+	var out []definition
+	if o.Element.Parent() != nil {
+		o.Element = document.Clone(o.Element)
+	}
+	for _, child := range extractMembers(o.Element) {
+		out = append(out, unnest(grammar.ObjectOf(child, "resources"), o.ID)...)
+	}
+	return append(out, definition{o, inside})
+}
+
+// flatten turns nested resources into separate objects. A resource may occur both inside its parent's XML and on its
+// own. Its own definition then wins, unless the list is the result of an edit that changed only the nested one.
+func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
+	var all []definition
 	for _, o := range list {
-		defined[o.ID] = defined[o.ID] || o.Kind.Name != "node"
+		all = append(all, unnest(o, "")...)
+	}
+	chosen := map[string]definition{}
+	for _, d := range all {
+		if !grammar.IsResource(d.Element) {
+			continue
+		}
+		other, repeated := chosen[d.ID]
+		wins := !repeated || d.inside == ""
+		if repeated && edited && c.has(d.Object) != c.has(other.Object) {
+			wins = !c.has(d.Object)
+		}
+		if wins {
+			chosen[d.ID] = d
+		}
 	}
 	var out []grammar.Object
-	var add func(o grammar.Object)
-	add = func(o grammar.Object) {
-		if o.Element.Parent() != nil {
-			o.Element = document.Clone(o.Element)
+	for _, d := range all {
+		switch best, ok := chosen[d.ID]; {
+		case !ok || !grammar.IsResource(d.Element) || d == best || d.inside == "" && best.inside == "":
+			out = append(out, d.Object)
+		case !grammar.Alike(d.Element, best.Element) && !c.has(d.Object):
+			c.note("%s is defined twice, so its definition inside %s is ignored", d.ID, d.inside)
 		}
-		for _, child := range extractMembers(o.Element) {
-			if inner := grammar.ObjectOf(child, "resources"); !defined[inner.ID] {
-				defined[inner.ID] = true
-				add(inner)
-			}
-		}
-		out = append(out, o)
-	}
-	for _, o := range list {
-		add(o)
 	}
 	return out
 }
 
-// Replace replaces all objects except the nodes with the listed objects.
+// Replace replaces all objects except the nodes with the listed objects. The resources and constraints that remain
+// keep their order, because the scheduler breaks ties by it, and a saved file is sorted by ID.
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
@@ -182,7 +214,24 @@ func (c *Config) Replace(list []grammar.Object) error {
 		c.invalidate()
 		return err
 	}
+	for _, name := range []string{"resources", "constraints"} {
+		restoreOrder(c.section(name, false), document.Section(before, name))
+	}
 	return nil
+}
+
+// restoreOrder sorts the elements of a section as they were in an older version of it. New elements come last.
+func restoreOrder(section, old *etree.Element) {
+	fromEnd := map[string]int{}
+	for e := range document.Children(old, "") {
+		fromEnd[document.ID(e)] = len(old.Child) - e.Index()
+	}
+	place := func(t etree.Token) int {
+		e, _ := t.(*etree.Element)
+		return fromEnd[document.ID(e)]
+	}
+	slices.SortStableFunc(section.Child, func(a, b etree.Token) int { return cmp.Compare(place(b), place(a)) })
+	section.ReindexChildren()
 }
 
 // Push makes the configuration contain exactly the listed objects. Unchanged objects are not touched,
@@ -194,12 +243,13 @@ func (c *Config) Replace(list []grammar.Object) error {
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
+	list = c.flatten(list, false)
 	push := func(o grammar.Object) error { return c.applyOne(o, !c.omitsRuleOrScore(o)) }
 	if err := c.apply(list, func(o grammar.Object) error { return c.state(o, push) }); err != nil {
 		return err
 	}
-	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
-		c.root, c.stated = before, stated
+	if err := c.deleteUnlisted(old, list); err != nil {
+		c.root, c.stated, c.notes = before, stated, nil
 		c.invalidate()
 		return err
 	}
@@ -246,24 +296,79 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 			return err
 		}
 	}
-	c.Notes()
 	return nil
 }
 
 // Exchange applies the changes that the user made in an editor or with a filter command. The first
 // list holds the objects before the edit, and the second holds them afterward. Objects that are
 // missing from the second list are deleted.
+//
+// Each object that the user saw is replaced once. Any other definition is treated as if it had been typed: it is merged
+// into an existing option set or node, and must not reuse the ID of another object.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
-	if err := c.apply(list, func(o grammar.Object) error { return c.applyOne(o, false) }); err != nil {
+	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)
+	replaceable := map[[2]string]bool{}
+	for _, o := range old {
+		replaceable[identity(o)] = true
+	}
+	err := c.apply(list, func(o grammar.Object) error {
+		if !replaceable[identity(o)] && !c.has(o) {
+			return c.create(o)
+		}
+		delete(replaceable, identity(o))
+		return c.applyOne(o, false)
+	})
+	if err != nil {
 		return err
 	}
-	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
-		c.root = before
+	if err := c.deleteUnlisted(old, list); err != nil {
+		c.root, c.notes = before, nil
 		c.invalidate()
 		return err
 	}
 	return nil
+}
+
+// identity returns the name of a node, or the ID of any other object. Nodes have their own namespace.
+func identity(o grammar.Object) [2]string {
+	if o.Kind.Name == "node" {
+		return [2]string{"node", document.Get(o.Element, "uname")}
+	}
+	return [2]string{"", o.ID}
+}
+
+// withMembersShownAsXML extends a list by the members of those objects that [Config.Text] formats as XML.
+func (c *Config) withMembersShownAsXML(list []grammar.Object) []grammar.Object {
+	out, ctx := slices.Clone(list), c.Context()
+	for _, o := range list {
+		now, ok := c.findCounterpart(o)
+		if ok && slices.ContainsFunc(now.Element.ChildElements(), grammar.IsResource) && grammar.NeedsXML(ctx, now) {
+			out = append(out, resourcesIn(now.Element)...)
+		}
+	}
+	return out
+}
+
+// DocumentObjects returns the objects that [Config.Document] includes for a list. It adds the group, clone or bundle of
+// each listed resource, with all of its members.
+func (c *Config) DocumentObjects(list []grammar.Object) []grammar.Object {
+	chosen := map[*etree.Element]bool{}
+	for _, o := range list {
+		chosen[outermost(o.Element)] = true
+	}
+	return slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return !chosen[outermost(o.Element)] })
+}
+
+// resourcesIn returns the resources that are nested in an element, at any depth.
+func resourcesIn(e *etree.Element) []grammar.Object {
+	var out []grammar.Object
+	for inner := range document.All(e, "") {
+		if inner != e && grammar.IsResource(inner) {
+			out = append(out, grammar.ObjectOf(inner, "resources"))
+		}
+	}
+	return out
 }
 
 // Text formats objects in the crm language.

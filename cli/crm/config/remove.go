@@ -150,7 +150,11 @@ func (c *Config) dropDangling(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
 	c.invalidate()
-	c.note("hanging %s:%s deleted", o.Kind.Name, o.ID)
+	c.note("%s", danglingNote(o))
+}
+
+func danglingNote(o grammar.Object) string {
+	return fmt.Sprintf("hanging %s:%s deleted", o.Kind.Name, o.ID)
 }
 
 func (c *Config) note(format string, args ...any) {
