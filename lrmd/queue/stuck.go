@@ -4,6 +4,8 @@
 package queue
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -63,6 +65,20 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 	}
 	c.dispatch(now)
 	return c.takeOutputs()
+}
+
+// CheckForget returns an error if the history of the named resource must be kept for now. An empty name selects all
+// resources. The history must be kept while the agent of a failed migrate_to may still run, because that result is the
+// only sign that the resource can yet arrive on another node.
+func (c *Core) CheckForget(name string) error {
+	for _, blocked := range slices.Sorted(maps.Keys(c.blocked)) {
+		res, found := c.history[Key{Resource: blocked, Action: "migrate_to"}]
+		if found && res.Status != lrmd.StatusDone && (name == "" || name == blocked) {
+			return fmt.Errorf("cannot erase the history of %s, because its agent cannot be killed and may still complete "+
+				"a migration; try again when the agent has exited, or fence the node", blocked)
+		}
+	}
+	return nil
 }
 
 // expire fails an operation that timed out while its resource was blocked.

@@ -43,7 +43,16 @@ func (e *Executor) Cancel(ctx context.Context, resource, action string, interval
 
 // Forget implements [lrmd.Executor].
 func (e *Executor) Forget(ctx context.Context, resource string) error {
-	return e.runInLoop(ctx, func() { e.apply(e.core.Forget(e.cfg.Clock.Now(), resource)) })
+	var refusal error
+	err := e.runInLoop(ctx, func() {
+		if refusal = e.core.CheckForget(resource); refusal == nil {
+			e.apply(e.core.Forget(e.cfg.Clock.Now(), resource))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return refusal
 }
 
 // Watch implements [lrmd.Executor].

@@ -33,3 +33,32 @@ func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 		})
 	}
 }
+
+func TestCleanupKeepsTheResultOfAMigrationThatStillRuns(t *testing.T) {
+	for _, c := range []struct {
+		action      string
+		stuck, kept bool
+	}{{"migrate_to", true, true}, {"migrate_to", false, false}, {"start", true, false}} {
+		dir := t.TempDir()
+		synctest.Test(t, func(t *testing.T) {
+			d := conformance.NewDouble()
+			d.Answer(c.action, agents.Result{Exit: agents.GenericError, Status: agents.StatusTimeout, Stuck: c.stuck})
+			cfg := config(t, d)
+			cfg.Dir = dir
+			e := open(t, cfg)
+			runOp(t, e, conformance.Op("vm", c.action, 0))
+			if err := e.Forget(t.Context(), "other"); err != nil {
+				t.Errorf("%+v: the cleanup of another resource failed: %v", c, err)
+			}
+			refusal := e.Forget(t.Context(), "vm")
+			w, err := e.Watch(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer w.Close()
+			if kept := len(w.Snapshot().Results) > 0; kept != c.kept || (refusal != nil) != c.kept {
+				t.Errorf("%+v: the cleanup returned %v and kept the result: %t", c, refusal, kept)
+			}
+		})
+	}
+}

@@ -156,6 +156,9 @@ func (c *controller) forget(a step.ForgetRsc) {
 		if e == nil {
 			return step.Cancelled{Token: a.Token, Known: true, Err: errUnavailable}, nil
 		}
+		if err := e.core.CheckForget(a.Resource); err != nil && !a.Disown {
+			return step.Cancelled{Token: a.Token, Known: true, Err: err}, nil
+		}
 		e.forget(a.Resource)
 		if a.Disown {
 			e.apply(e.core.Disown(c.w.now, a.Resource))
