@@ -143,7 +143,7 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 // onFenceAgentStart checks that a fence agent has a cause, and triggers the steps that wait for it.
 //
 // The cluster completes a level once one of its devices has acted, so only the beginning of a level
-// needs a cause. It does no harm to cut off a machine that has no disks.
+// needs a cause, unless the target has rebooted since. It does no harm to cut off a machine that has no disks.
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
@@ -193,9 +193,12 @@ func (c *controller) completeFenceAgent(run agentStart) error {
 type levelRun struct {
 	op    string
 	level int
+	boots int // the target's boot count
 }
 
-func (run agentStart) level() levelRun { return levelRun{run.op, run.device.circuit.level} }
+func (run agentStart) level() levelRun {
+	return levelRun{run.op, run.device.circuit.level, run.target.boots}
+}
 
 // An agentStart records the situation at the start of a fence agent.
 type agentStart struct {
