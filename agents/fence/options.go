@@ -153,13 +153,11 @@ func (o *Options) parseDelayBase(v string) bool {
 	if v == "" {
 		return true
 	}
-	if d, ok := value.Duration(v); ok {
-		o.delayBase = d
-		return true
-	}
+	// Look for pairs first, because a node name such as 1host would pass for a duration.
 	m, ok := ParseHostMap(v)
-	if !ok || len(m) == 0 {
-		return false
+	if len(m) == 0 {
+		o.delayBase, ok = value.Duration(v)
+		return ok
 	}
 	o.delays = map[string]time.Duration{}
 	for node, text := range m {
@@ -213,8 +211,8 @@ func hostPrefix(s string) string {
 
 // ParseHostMap parses node:port or node=port pairs that are separated by semicolons or
 // spaces. A backslash escapes the next character. Node names are converted to lower case.
-// Malformed pairs are skipped, and the boolean result reports whether all pairs were well
-// formed.
+// Malformed pairs are skipped, and a later pair replaces an earlier one for the same node.
+// The boolean result is false if a pair is malformed or contradicts an earlier one.
 func ParseHostMap(s string) (map[string]string, bool) {
 	m := map[string]string{}
 	good := true
@@ -224,7 +222,9 @@ func ParseHostMap(s string) (map[string]string, bool) {
 	end := func() {
 		switch {
 		case inPort && node != "" && len(cur) > 0:
-			m[strings.ToLower(node)] = string(cur)
+			key, port := strings.ToLower(node), string(cur)
+			good = good && (m[key] == "" || m[key] == port)
+			m[key] = port
 		case inPort || len(cur) > 0:
 			good = false
 		}
