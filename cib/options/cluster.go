@@ -207,6 +207,7 @@ var clusterOptions = []Option{
 		Newer:     "fencing-timeout",
 		Type:      Duration,
 		Default:   "60s",
+		positive:  true,
 		Documents: Schedulerd,
 		UsedBy:    usedByBoth,
 		Text:      "How long fencing may take",

@@ -82,7 +82,7 @@ type Option struct {
 	keywords     []string          // keywords that are accepted in addition to numbers or Values
 	aliases      map[string]string // maps aliases to their canonical values
 	fallback     string            // the value used in place of an invalid one; "" means Default
-	positive     bool              // the number must be greater than 0
+	positive     bool              // the number or duration must be greater than 0
 }
 
 // Names returns the names of an option in order of precedence.
@@ -116,8 +116,8 @@ func (o *Option) Valid(text string) bool {
 		_, ok := value.Bool(text)
 		return ok
 	case Duration:
-		_, ok := value.Duration(text)
-		return ok
+		d, ok := value.Duration(text)
+		return ok && (!o.positive || d > 0)
 	case Timeout:
 		_, ok := value.Duration(strings.TrimPrefix(strings.TrimSpace(text), "-"))
 		return ok

@@ -269,6 +269,9 @@ func (o *Option) describeValidValues() string {
 	case Boolean:
 		return "boolean (true, false)"
 	case Duration, Timeout:
+		if o.positive {
+			return "duration above 0 (such as 30s, 5min, PT2M)"
+		}
 		return "duration (such as 30s, 5min, PT2M)"
 	case Select:
 		return "valid value (" + strings.Join(o.Values, ", ") + ")"

@@ -84,6 +84,14 @@ func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 	}
 }
 
+// No fence agent could run within a timeout of 0.
+func TestFencingTimeoutOfZeroFallsBackToTheDefault(t *testing.T) {
+	c := Read(cibWithOptions(t, "stonith-timeout", "0"), noon)
+	if d := c.Duration("stonith-timeout"); d != time.Minute || len(c.Problems()) != 1 {
+		t.Errorf("got the timeout %v and the problems %v; want 1m0s and one problem", d, c.Problems())
+	}
+}
+
 func TestInvalidValuesFallBackToDefaults(t *testing.T) {
 	c := Read(cibWithOptions(t, "stonith-enabled", "flase", "stonith-timeout", "10 days", "no-quorum-policy", "Ignore", "stonith-max-attempts", "0",
 		"placement-strategy", "best", "stonith-action", "PowerOff", "stonith-watchdog-timeout", "-1"), noon)
@@ -101,7 +109,7 @@ func TestInvalidValuesFallBackToDefaults(t *testing.T) {
 		`placement-strategy: "best" is not a valid value (default, utilization, minimal, balanced); using default`,
 		`stonith-enabled: "flase" is not a boolean (true, false); using true`,
 		`stonith-max-attempts: "0" is not a number above 0; using 10`,
-		`stonith-timeout: "10 days" is not a duration (such as 30s, 5min, PT2M); using 60s`,
+		`stonith-timeout: "10 days" is not a duration above 0 (such as 30s, 5min, PT2M); using 60s`,
 	}
 	if len(got) != len(want) {
 		t.Fatalf("got %q", got)
