@@ -6,7 +6,9 @@ package fencing
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -38,4 +40,25 @@ func warnPowerAfterStorage(levels [][]Device) []string {
 		}
 	}
 	return nil
+}
+
+// missingLevelProblems returns a warning for each cluster node that has no fencing levels, although it uses devices
+// that share a level for another node. Each device is then tried alone, and may cut only one of two power supplies.
+func missingLevelProblems(c *status.Cluster, devices []Device) []string {
+	var list []string
+	for _, n := range c.Nodes {
+		if n.Remote || len(levelsFor(c.Root, n.Name)) > 0 {
+			continue
+		}
+		for l := range document.Children(document.Section(c.Root, "fencing-topology"), "fencing-level") {
+			level, _ := findDevices(devices, strings.Split(document.Get(l, "devices"), ","))
+			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can })
+			if len(level) > 1 {
+				list = append(list, fmt.Sprintf("%s has no fencing level, so it counts as fenced if only one of %s and %s succeeds: "+
+					"add the node to fencing-topology", n.Name, level[0].ID, level[1].ID))
+				break
+			}
+		}
+	}
+	return list
 }

@@ -59,3 +59,30 @@ func TestProblemsReportsDangerousOrdersOfDevices(t *testing.T) {
 		})
 	}
 }
+
+func TestProblemsReportsANodeThatUsesTheDevicesOfALevelSeparately(t *testing.T) {
+	for _, c := range []struct {
+		name, pattern, devices, hosts string
+		warns                         bool
+	}{
+		{"node2 has no level", "node1", "a,b", "node1 node2", true},
+		{"both nodes have the level", "node", "a,b", "node1 node2", false},
+		{"the level has one device", "node1", "b", "node1 node2", false},
+		{"only one device can fence node2", "node1", "a,b", "node1", false},
+	} {
+		root, err := document.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config/>
+			<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
+			<resources><primitive id="a" class="stonith" type="fence_x"/><primitive id="b" class="stonith" type="fence_x">
+			<instance_attributes id="i"><nvpair id="h" name="pcmk_host_list" value="%s"/></instance_attributes></primitive>
+			</resources><constraints/>
+			<fencing-topology><fencing-level id="l" index="1" target-pattern="%s" devices="%s"/></fencing-topology>
+			</configuration><status/></cib>`, c.hosts, c.pattern, c.devices))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(Problems(root, wall), "\n")
+		if strings.HasPrefix(got, "node2 has no fencing level") != c.warns || (got != "") != c.warns {
+			t.Errorf("%s: the warnings are %q", c.name, got)
+		}
+	}
+}

@@ -18,7 +18,8 @@ import (
 )
 
 // Problems returns a one-line warning for each mistake in the fencing configuration: invalid parameter values,
-// unknown node names, one plug for several nodes, and topology levels with a missing device or a dangerous order.
+// unknown node names, one plug for several nodes, and topology levels that are missing, lack a device or have a
+// dangerous order.
 func Problems(root *etree.Element, now time.Time) []string {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
@@ -30,7 +31,7 @@ func Problems(root *etree.Element, now time.Time) []string {
 		list = append(list, d.problems(c)...)
 		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
-	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices))
+	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices))
 }
 
 func (d *Device) problems(c *status.Cluster) []string {
