@@ -4,6 +4,7 @@
 package core
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -25,6 +26,29 @@ func TestFenceDeviceRulesApplyToExecutingNode(t *testing.T) {
 		timeout := c.fenceRuns[0].Run.Timeout
 		if (took >= 20*time.Second) != applies || (timeout == 77*time.Second) != applies {
 			t.Errorf("with a rule for %s, node1 ran the device after %v with a timeout of %v", ruleNode, took, timeout)
+		}
+	}
+}
+
+// With the parameters from before the delay, the agent could switch off another machine and report success.
+func TestFenceAgentDoesNotStartIfItsDeviceHasChanged(t *testing.T) {
+	const device = `<resources><primitive id="fence"><%s id="own"><nvpair id="%s" name="%[2]s" value="%s"/></%[1]s></primitive></resources>`
+	for _, change := range []struct {
+		set, name, value string
+		starts           bool
+	}{
+		{"meta_attributes", "priority", "1", true},
+		{"meta_attributes", "target-role", "Stopped", false},
+		{"instance_attributes", "pcmk_host_map", "node3:7", false},
+	} {
+		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
+		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="node1" score="INFINITY"/></constraints>`)
+		n := c.nodes[0]
+		order := step.RunFence{Device: n.core.view.Devices("node1")[0]}
+		order.Run.Target, order.Run.Action = "node3", "reboot"
+		c.configure("resources", fmt.Sprintf(device, change.set, change.name, change.value))
+		if err := n.core.RecheckFence(order); (err == nil) != change.starts {
+			t.Errorf("after setting %s=%s, the check before the agent returned %v", change.name, change.value, err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ package local
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -131,10 +132,22 @@ func (l *Node) runDelayed() {
 
 // RecheckFence returns an error if the order for a device run that has begun is no longer valid.
 func (l *Node) RecheckFence(a step.RunFence) error {
-	if why := l.whyObsolete(&a.Run, a.Device); why != "" {
+	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a)); why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
 	}
 	return nil
+}
+
+// whyReconfigured returns a reason not to fence with a device that has been changed, stopped or deleted since the
+// order, or "" otherwise. With its earlier parameters, the device could switch off another machine and report success.
+func (l *Node) whyReconfigured(a step.RunFence) string {
+	isSame := func(d fencing.Device) bool {
+		return d.ID == a.Device.ID && d.Agent == a.Device.Agent && maps.Equal(d.Params, a.Device.Params)
+	}
+	if a.Run.Action == "on" || l.Root == nil || slices.ContainsFunc(l.Devices(l.Cfg.Name), isSame) {
+		return ""
+	}
+	return "device " + a.Device.ID + " has been changed or stopped since the order"
 }
 
 // whyObsolete returns the reason to withdraw an order to run a fence device, or "" if the order is
