@@ -119,7 +119,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 		}
 		forget(rsc, func(v cib.Version, err error) {
 			if err != nil && !view.NoSuch(err) {
-				why = err.Error()
+				why = "on " + m.name + ": " + err.Error()
 			}
 			if left--; left == 0 {
 				l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why, Version: v.String()}})
