@@ -51,15 +51,35 @@ func (f *RingFile) Load() (uint64, error) {
 	return uint64(max(f.wall().Unix(), 0)) << 8, nil
 }
 
-// Save atomically replaces the file and syncs it.
+// Save stores the number atomically and syncs it. It overwrites an existing number in place, so that
+// a node with a full disk can still form rings.
 func (f *RingFile) Save(seq uint64) error {
+	data := binary.LittleEndian.AppendUint64(nil, seq)
+	if f.overwrite(data) {
+		return nil
+	}
 	// Recreate the directory if necessary. Purging the corosync package deletes it, even
 	// while the node is running.
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
 		return fmt.Errorf("engine: save the ring id: %w", err)
 	}
-	if err := atomicfile.WriteFile(f.path, binary.LittleEndian.AppendUint64(nil, seq), 0o600); err != nil {
+	if err := atomicfile.WriteFile(f.path, data, 0o600); err != nil {
 		return fmt.Errorf("engine: save the ring id: %w", err)
 	}
 	return nil
+}
+
+// overwrite replaces the content of an existing file of the same length, and reports whether the new
+// content is durable. A power loss cannot tear the write, because it lies within one sector.
+func (f *RingFile) overwrite(data []byte) bool {
+	if info, err := os.Lstat(f.path); err != nil || !info.Mode().IsRegular() || info.Size() != int64(len(data)) {
+		return false
+	}
+	file, err := os.OpenFile(f.path, os.O_WRONLY, 0)
+	if err != nil {
+		return false
+	}
+	_, err = file.Write(data)
+	// Sync the directory too, because the process that created the file may have died before it did so.
+	return errors.Join(err, file.Sync(), file.Close(), atomicfile.SyncDir(filepath.Dir(f.path))) == nil
 }

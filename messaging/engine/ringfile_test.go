@@ -60,3 +60,26 @@ func TestRingFileRecreatesDeletedDirectory(t *testing.T) {
 		t.Errorf("Load() = %d, %v, want 12", got, err)
 	}
 }
+
+// A node must store a new ring number whenever another node starts. If that needed a new file, a node with a
+// full disk would leave the ring and be fenced.
+func TestRingNumberIsSavedWithoutNewFile(t *testing.T) {
+	f := NewRingFile(t.TempDir(), 7, time.Now)
+	save := func(seq uint64) os.FileInfo {
+		t.Helper()
+		if err := f.Save(seq); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := f.Load(); got != seq || err != nil {
+			t.Errorf("Load() = %d, %v, want %d", got, err, seq)
+		}
+		info, err := os.Stat(f.path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info
+	}
+	if first, second := save(12), save(1<<20); !os.SameFile(first, second) {
+		t.Error("the file was replaced, which needs free space")
+	}
+}
