@@ -78,22 +78,28 @@ func (f *snapshotFile) nextNumber() uint64 { return f.taken.Add(1) }
 // write replaces the snapshot file. If writing fails, the file is removed, so that the
 // daemon never resumes from an outdated snapshot.
 func (f *snapshotFile) write(body []byte) error {
-	head := fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body))
+	data := append(fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body)), body...)
+	if f.replace(data) == nil {
+		return nil
+	}
+	_ = os.Remove(f.path)
+	return f.replace(data) // a full file system may have room now that the old snapshot is gone
+}
+
+// replace atomically replaces the content of the snapshot file.
+func (f *snapshotFile) replace(data []byte) error {
 	temp := f.path + ".new"
 	// Exchange the files instead of renaming over the old one, which would make ext4 flush the new file to disk.
 	_ = os.Remove(temp)
 	file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
-		_, err = file.Write(append(head, body...))
+		_, err = file.Write(data)
 		err = errors.Join(err, file.Close())
 	}
 	if err == nil && unix.Renameat2(unix.AT_FDCWD, temp, unix.AT_FDCWD, f.path, unix.RENAME_EXCHANGE) != nil {
 		err = os.Rename(temp, f.path)
 	}
 	_ = os.Remove(temp)
-	if err != nil {
-		_ = os.Remove(f.path)
-	}
 	return err
 }
 
