@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/beevik/etree"
@@ -44,7 +45,8 @@ type storage struct {
 	mark         replica.Mark       // mark of the latest version
 	saved        uint64             // index of the latest version that was stored
 	discards     []*etree.Element   // discarded documents, which must be saved before any version
-	rescued      bool               // the document that the previous process saved in RunDir is still needed
+	rescued      bool               // RunDir has a document that is needed until the CIB directory has caught up
+	copied       []*etree.Element   // the discarded documents that RunDir has
 	wait         time.Duration      // delay before the next retry of a failed save
 	behind       bool               // cib.xml lacks some logged changes
 	since        time.Duration      // time of the first change that cib.xml lacks
@@ -99,7 +101,9 @@ func (e *Engine) saveAtShutdown() {
 	var err error
 	e.takeQueued()
 	if len(e.disk.unsaved) > 0 {
-		err = e.saveVersions()
+		if err = e.saveVersions(); err != nil {
+			e.keepUnsaved()
+		}
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
 		e.cfg.Log.Error("cannot store cib at shutdown", "folder", e.cfg.Dir, "err", err)
@@ -122,6 +126,7 @@ func (e *Engine) saveOnce() bool {
 		e.met.saved.Observe((e.clk.Now() - begin).Seconds())
 		if err != nil {
 			e.met.saveErrors.Inc()
+			e.keepUnsaved() // before the other replicas hear of the failure, and acknowledge a write without this disk
 		}
 		last := e.disk.unsaved[len(e.disk.unsaved)-1]
 		if e.post(e.ctx, &replica.Stored{Index: last.Index, Err: err}) != nil {
@@ -139,7 +144,7 @@ func (e *Engine) saveOnce() bool {
 	e.scheduleRewrite()
 	if err == nil {
 		if e.disk.rescued {
-			e.disk.rescued = false
+			e.disk.rescued, e.disk.copied = false, nil
 			_ = os.RemoveAll(e.rescueDir()) // a leftover copy is harmless, because the newer document wins
 		}
 		e.disk.unsaved, e.disk.wait = nil, firstSaveRetry
@@ -264,22 +269,54 @@ func (e *Engine) restartIfStale() bool {
 // saveAndRequestRestart saves the document in RunDir and requests a restart of the daemon.
 // The document must be saved because this node may have the only copy.
 func (e *Engine) saveAndRequestRestart() error {
-	keep, err := disk.Open(e.rescueDir(), 1)
-	if err != nil {
+	e.takeQueued()
+	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	e.takeQueued()
-	for _, root := range e.disk.discards {
-		if _, err := keep.Discard(root); err != nil {
-			return err
-		}
-	}
-	latest := disk.Marked{Root: e.current.Load().root, Mark: disk.Mark(e.disk.mark)}
-	if err := keep.AddMarked(latest); err != nil {
+	// The next process may see another file system, which has no CIB yet.
+	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
 	close(e.disk.restart)
 	return nil
+}
+
+// keepUnsaved copies the latest version to RunDir after it could not be stored. Otherwise the next process
+// would go back to the stored version, and act on it if no other replica is running.
+func (e *Engine) keepUnsaved() {
+	select {
+	case <-e.disk.restart:
+		return // the copy for the next process is complete
+	default:
+	}
+	if e.cfg.RunDir == "" {
+		return
+	}
+	last := e.disk.unsaved[len(e.disk.unsaved)-1]
+	err := e.copyToRunDir(last.Root, last.Mark)
+	if err == nil && !e.disk.store.Lost() {
+		err = os.WriteFile(e.needsStoredFile(), nil, 0o600)
+	}
+	if err != nil && e.disk.wait == firstSaveRetry {
+		e.cfg.Log.Warn("cannot save a temporary copy of the CIB, so a restart of cibd would lose the latest changes", "err", err)
+	}
+}
+
+// copyToRunDir saves a document and the unsaved discarded documents for [Engine.recoverUnsaved].
+func (e *Engine) copyToRunDir(root *etree.Element, mark replica.Mark) error {
+	keep, err := disk.Open(e.rescueDir(), 1)
+	if err != nil {
+		return err
+	}
+	e.disk.rescued = true
+	e.disk.copied = slices.DeleteFunc(e.disk.copied, func(d *etree.Element) bool { return !slices.Contains(e.disk.discards, d) })
+	for _, discarded := range e.disk.discards[len(e.disk.copied):] {
+		if _, err := keep.Discard(discarded); err != nil {
+			return err
+		}
+		e.disk.copied = append(e.disk.copied, discarded)
+	}
+	return keep.AddMarked(disk.Marked{Root: root, Mark: disk.Mark(mark)})
 }
 
 func isMountStale(dir string) bool {
@@ -289,6 +326,10 @@ func isMountStale(dir string) bool {
 
 func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 
+// needsStoredFile returns the path of a file that exists if the copy in RunDir only continues the document in
+// the CIB directory. An administrator who empties that directory while the daemon is stopped ends both.
+func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-stored" }
+
 // recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It compares
 // that document with the one that the caller loaded from the CIB directory, and returns the newer of the two.
 func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
@@ -297,6 +338,10 @@ func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	}
 	if _, err := os.Stat(e.rescueDir()); err != nil {
 		return root
+	}
+	if _, err := os.Stat(e.needsStoredFile()); err == nil && root == nil {
+		_ = os.RemoveAll(e.rescueDir()) // the directory is in memory and belongs to this daemon
+		return nil
 	}
 	s, err := disk.Open(e.rescueDir(), 1)
 	if err != nil {
@@ -310,6 +355,7 @@ func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 		"version", operation.VersionOf(left).String())
 	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.recoverDiscards()
 	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
+	e.disk.copied = slices.Clone(e.disk.discards)
 	return left
 }
 

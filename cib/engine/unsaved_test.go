@@ -1,0 +1,89 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/cibtest"
+	"github.com/quorate/quorate/cib/disk"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+func openLoneNode(t *testing.T, dir, run string) *Engine {
+	t.Helper()
+	e, err := Open(Config{
+		Bus: cibtest.NewNet().Bus(1, "node1"), Dir: dir, RunDir: run, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = e.Close() })
+	return e
+}
+
+// stopWithUnsavedChange runs a daemon that cannot store the resource "unsaved" or one discarded document. It returns
+// the CIB directory, which works again, and the run directory as a kill of the daemon would have left it.
+func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
+	t.Helper()
+	dir, run, killed := filepath.Join(t.TempDir(), "cib"), t.TempDir(), t.TempDir()
+	e := openLoneNode(t, dir, run)
+	if err := create(t.Context(), e, "stored"); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Wait()
+	if err := errors.Join(os.Rename(dir, dir+".away"), os.WriteFile(dir, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	e.discards.put(e.current.Load().root)
+	// Like a write from another node, a HeldOnly write is applied although this disk has failed.
+	if _, err := e.Do(t.Context(), cib.Request{
+		Op: cib.OpCreate, Section: "resources", HeldOnly: true,
+		Data: []byte(`<primitive id="unsaved" class="ocf" provider="pacemaker" type="Dummy"/>`),
+	}); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(3 * storageCheckInterval) // The daemon retries several times.
+	synctest.Wait()
+	if err := errors.Join(os.CopyFS(killed, os.DirFS(run)), e.Close(), os.Remove(dir), os.Rename(dir+".away", dir)); err != nil {
+		t.Fatal(err)
+	}
+	return dir, killed
+}
+
+// The other replicas may have stopped since they acknowledged the change, so nobody else can supply it.
+func TestChangeThatCannotBeStoredSurvivesKill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, run := stopWithUnsavedChange(t)
+		e := openLoneNode(t, dir, run)
+		if got := text(t, e); !strings.Contains(got, `id="unsaved"`) {
+			t.Fatalf("the next process has\n%s", got)
+		}
+		time.Sleep(storageCheckInterval)
+		synctest.Wait()
+		if list, err := disk.ListDiscarded(dir); err != nil || len(list) != 1 {
+			t.Errorf("the discarded documents are %v, %v; want one", list, err)
+		}
+		if _, err := os.Stat(e.rescueDir()); err == nil {
+			t.Error("the temporary copy remains although the disk works")
+		}
+	})
+}
+
+func TestEmptyingTheDirectoryEndsUnsavedChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, run := stopWithUnsavedChange(t)
+		if got := text(t, openLoneNode(t, t.TempDir(), run)); strings.Contains(got, "<primitive") {
+			t.Errorf("a node with an emptied directory has\n%s", got)
+		}
+	})
+}
