@@ -86,17 +86,30 @@ func (c *invocation) run(ctx context.Context, args []string) error {
 	if err := c.checkResourceExists(ctx); err != nil {
 		return err
 	}
+	if verb == "get" || verb == "check" {
+		return c.get(ctx, verb == "get")
+	}
+	if err := c.protectLiveSecret(); err != nil {
+		return err
+	}
 	switch verb {
 	case "set":
 		return c.set(ctx, args[2:])
-	case "get", "check":
-		return c.get(ctx, verb == "get")
 	case "stash":
 		return c.stash(ctx)
 	case "unstash":
 		return c.unstash(ctx)
 	}
 	return c.removeSecret(ctx, "-d", c.key.Param)
+}
+
+// protectLiveSecret returns an error if the user works on a shadow copy and the secret already exists. A shadow copy
+// has no secrets of its own, so a change would also affect the running resource.
+func (c *invocation) protectLiveSecret() error {
+	if _, err := c.store.Get(c.key); err != nil || c.noCIB || c.io.Env("CIB_shadow") == "" {
+		return nil //nolint:nilerr // a missing or damaged secret is of no use to the cluster
+	}
+	return cibsource.RequireCluster(c.io)
 }
 
 // runCrmResource runs crm_resource on the resource, and returns the output and exit code.

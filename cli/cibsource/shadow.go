@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/cli"
+	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/internal/ipc"
 )
 
@@ -20,6 +21,16 @@ func File(io *cli.IO) string {
 		return Shadow(io, name)
 	}
 	return io.Env("CIB_file")
+}
+
+// RequireCluster returns an error if a file or a shadow copy is selected. A tool calls it before an action that only
+// the running cluster can perform, because the user expects to change nothing but the file.
+func RequireCluster(io *cli.IO) error {
+	if file := File(io); file != "" {
+		return exit.Errorf(exit.UnimplementFeature, "%s: this command acts on the running cluster, but %s is selected; "+
+			"run 'cib use live' in crm, or unset CIB_shadow and CIB_file", io.Tool, file)
+	}
+	return nil
 }
 
 // Shadow returns the path of the named shadow copy. Users other than root and the daemon user keep

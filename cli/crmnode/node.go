@@ -92,6 +92,9 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 				"The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
 					"the --force flag is required in order to proceed.")
 		}
+		if err := cibsource.RequireCluster(io); err != nil {
+			return err
+		}
 	case "name":
 		if name := io.Env("OCF_RESKEY_CRM_meta_on_node"); name != "" {
 			io.Printf("%s\n", name)

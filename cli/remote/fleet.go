@@ -48,7 +48,8 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	var err error
 	if node == f.Self {
 		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // runs the command that the administrator requested
-		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root)
+		// Like the commands on the other nodes, this one must see the cluster and not the user's shadow copy.
+		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root, "CIB_shadow=")
 		err = f.Shell.runCommand(cmd, node, in, out)
 	} else if err = f.Shell.Run(ctx, node, in, out, argv...); exitCode(err) == exitUnreachable {
 		return fmt.Errorf("%w; \"ssh %s\" must work without prompting; see ssh-copy-id(1)", err, node)

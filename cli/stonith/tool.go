@@ -141,6 +141,10 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 		return editCIB(ctx, io, o.registerLevel)
 	case "deregister-level":
 		return editCIB(ctx, io, o.deregisterLevel)
+	case "fence", "reboot", "unfence", "confirm":
+		if io.Env("CIB_shadow") != "" { // a script that has set CIB_file may still need to fence
+			return cibsource.RequireCluster(io)
+		}
 	}
 	c, err := cibsource.Controller(io)
 	if err != nil {
