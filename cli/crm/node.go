@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -249,7 +250,11 @@ func fenceNode(ctx context.Context, sh *shell, args []string) error {
 	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
 		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
-	return sh.runToolAndWait(ctx, "stonith_admin", "--reboot", args[0])
+	action := "--reboot" // the default also applies if the CIB is unavailable, which must not prevent a fencing
+	if c, err := sh.loadCluster(ctx, false); err == nil && !strings.EqualFold(c.Options.FencingAction, "reboot") {
+		action = "--fence"
+	}
+	return sh.runToolAndWait(ctx, "stonith_admin", action, args[0])
 }
 
 func clearState(ctx context.Context, sh *shell, args []string) error {
