@@ -113,27 +113,28 @@ func (k *invocation) printMatches(r *status.Resource) {
 }
 
 // resourcesToChange returns the resources on which to set or delete an attribute. For a clone or its
-// child, the result is the child if the child already has the attribute, and the clone otherwise. For
-// a group, it is the group and every member that has its own value. With --force, it is always the
+// child, the result is the child if the child already has the attribute, and the clone otherwise. The
+// result also includes each descendant whose own value would take precedence. With --force, it is only the
 // given resource.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
+	hasValue := func(child *status.Resource) bool { // an inherited value can be overridden, but not deleted
+		return len(k.nvpairs(child, tag, k.o.arg)) > 0 || verb == "update" && k.o.meta && k.configuredMeta(child) != ""
+	}
 	switch {
 	case k.o.force:
 		return []*status.Resource{r}
 	case r.Parent != nil && r.Parent.Variant == status.Clone:
-		if len(k.nvpairs(r, tag, k.o.arg)) == 0 && !isImplicitClone(r.Parent) {
+		if !hasValue(r) && !isImplicitClone(r.Parent) {
 			k.printProgress("Performing %s of '%s' on '%s', the parent of '%s'", verb, k.o.arg, r.Parent.ID, r.XMLID())
 			r = r.Parent
 		}
-		return []*status.Resource{r}
 	case r.Variant == status.Clone && len(r.Children) > 0 && r.Children[0].Variant == status.Primitive:
-		if child := r.Children[0]; len(k.nvpairs(child, tag, k.o.arg)) > 0 {
+		if child := r.Children[0]; hasValue(child) {
 			k.printProgress("A value for '%s' already exists in child '%s', performing %s on that instead of '%s'",
 				k.o.arg, child.XMLID(), verb, r.ID)
 			r = child
 		}
-		return []*status.Resource{r}
 	}
 	list := append(k.descendantsWithAttribute(r, tag), r)
 	if k.o.set != "" || k.o.id != "" {

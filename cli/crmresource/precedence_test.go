@@ -34,3 +34,27 @@ func TestNewMetaAttributeOverridesReferencesAndTemplates(t *testing.T) {
 		}
 	}
 }
+
+func TestMetaAttributeOfACloneOverridesItsDescendants(t *testing.T) {
+	const resources = `<resources><template id="t" class="ocf" provider="pacemaker" type="Dummy">
+<meta_attributes id="t-meta"><nvpair id="t-role" name="target-role" value="Started"/></meta_attributes></template>
+<clone id="cloned-child"><primitive id="child" template="t"/></clone>
+<clone id="cloned-group"><group id="g"><primitive id="member" class="ocf" provider="pacemaker" type="Dummy">
+<meta_attributes id="m-meta"><nvpair id="m-role" name="target-role" value="Started"/></meta_attributes></primitive></group></clone>`
+	for target, affected := range map[string]string{"cloned-child": "child", "child": "child", "cloned-group": "member", "g": "member"} {
+		b := newFixture(t)
+		if err := os.WriteFile(b.path, []byte(strings.Replace(site, "<resources>", resources, 1)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, role := range []string{"Stopped", "Started"} {
+			b.must("-r " + target + " --meta -p target-role -v " + role)
+			c, err := status.Unpack(b.root(), status.Settings{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := c.FindResource(affected, status.MatchBasename).Meta["target-role"]; got != role {
+				t.Errorf("%s: the target-role of %s is %q, want %q", target, affected, got, role)
+			}
+		}
+	}
+}
