@@ -34,7 +34,7 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart the bundle instead, and add --node to restart it on one host only", top.ID, top.Parent.ID)
 	case !top.Active(false):
 		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
-	case !top.Is(status.Managed):
+	case !top.Is(status.Managed) || hasUnmanagedPart(top, k.n):
 		return nil, nil, exit.Errorf(exit.Unsatisfied,
 			"Unmanaged resources cannot be restarted.\nError performing operation: %s", exit.Unsatisfied)
 	case k.n != nil && !isActiveOn(top, k.n.Name):
@@ -47,6 +47,15 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 			"crm_resource: %s is a replica of %s: specify its host with --node", k.n.Name, top.ID)
 	}
 	return top, k.n, nil
+}
+
+// hasUnmanagedPart reports whether an active part of r is unmanaged, for example because its node is in maintenance
+// mode. A restart would wait in vain for that part to stop, while the others stay stopped. If a node is given, only
+// the parts on that node count.
+func hasUnmanagedPart(r *status.Resource, n *status.Node) bool {
+	return slices.ContainsFunc(primitivesOf(r), func(p *status.Resource) bool {
+		return !p.Is(status.Managed) && p.Active(false) && (n == nil || slices.Contains(p.ActiveOn, n))
+	})
 }
 
 // isActiveOn reports whether any part of r runs on a node. For a bundle, it ignores the replicas'

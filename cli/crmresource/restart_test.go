@@ -6,6 +6,7 @@ package crmresource
 import (
 	"context"
 	"io"
+	"os"
 	"testing"
 
 	"github.com/quorate/quorate/cib"
@@ -77,5 +78,21 @@ func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
 	if _, code := newRunningFixture(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
+	}
+}
+
+// The instance on the node in maintenance mode would never stop, so the others would stay stopped until the timeout.
+func TestCloneWithAnUnmanagedInstanceIsRestartedOnlyOnOtherNodes(t *testing.T) {
+	b := newRunningFixture(t)
+	root := b.root()
+	set := document.Add(document.ByID(root, "node", "2"), "instance_attributes", "id", "beta-attributes")
+	document.Add(set, "nvpair", "id", "beta-maintenance", "name", "maintenance", "value", "true")
+	if err := os.WriteFile(b.path, document.Format(root), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for node, refused := range map[string]bool{"": true, "beta": true, "alpha": false} {
+		if _, _, err := b.invocationFor("web-clone", node).restartTarget(); (exit.Of(err) == exit.Unsatisfied) != refused {
+			t.Errorf("on node %q: %v", node, err)
+		}
 	}
 }
