@@ -308,6 +308,7 @@ func (s *Store) save(v Marked) error {
 	// Remove Pacemaker's signature file. Pacemaker rejects a CIB file with a wrong
 	// signature, but accepts one without a signature.
 	removeSignature(s.path())
+	next := s.next // advanced only on success, so that retries displace no further backups
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)
@@ -315,7 +316,7 @@ func (s *Store) save(v Marked) error {
 		// Keep the old file as a backup. If the hard link cannot be created, only that
 		// backup is lost.
 		if os.Link(s.path(), old) == nil {
-			s.next = (s.next + 1) % s.backups
+			next = (next + 1) % s.backups
 		}
 	}
 	if err := atomicfile.WriteFile(s.path(), data, 0o600); err != nil {
@@ -326,7 +327,7 @@ func (s *Store) save(v Marked) error {
 		return fmt.Errorf("disk: save CIB: %w", err)
 	}
 	s.stored, s.consistent, s.digest, s.size, s.pendingBytes = withoutStatus(root), true, storedDigest(data), len(data), 0
-	s.mark = v.Mark
+	s.mark, s.next = v.Mark, next
 	return nil
 }
 

@@ -135,3 +135,29 @@ func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
 		}
 	}
 }
+
+// A write can fail although the space check passes, for example because of a quota. The daemon then retries forever.
+func TestFailedSavesDoNotDisplaceTheBackups(t *testing.T) {
+	s := open(t, t.TempDir())
+	for e := range uint64(6) {
+		if err := s.Save(doc(e)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_FSIZE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	err := unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Max: limit.Max})
+	for range 10 {
+		if s.Save(doc(6)) == nil {
+			err = errors.Join(err, errors.New("the save succeeded"))
+		}
+	}
+	if err := errors.Join(err, unix.Setrlimit(unix.RLIMIT_FSIZE, &limit)); err != nil {
+		t.Fatal(err)
+	}
+	if root, err := Read(filepath.Join(s.dir, "cib-1.raw")); err != nil || epoch(t, root) != 1 {
+		t.Errorf("the backup of epoch 1 is gone: %v", err)
+	}
+}
