@@ -210,7 +210,7 @@ func (e *Engine) load() (replica.Config, error) {
 			e.disk.mark = e.disk.mark.Doubted()
 			e.disk.store.SetMark(disk.Mark(e.disk.mark))
 		}
-		stored.Root = e.recoverUnsaved(root)
+		stored.Root = e.recoverUnsaved(root, root == nil && len(notes) == 0)
 		stored.Mark = e.disk.mark
 	}
 	if stored.Root == nil {
@@ -224,7 +224,10 @@ func (e *Engine) load() (replica.Config, error) {
 func (e *Engine) Close() error {
 	e.cancel()
 	e.done.Wait()
-	e.closed.Do(e.finalizeSnapshot)
+	e.closed.Do(func() {
+		e.finalizeCopy()
+		e.finalizeSnapshot()
+	})
 	e.watch.close(cib.ErrClosed)
 	return nil
 }

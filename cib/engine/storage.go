@@ -103,6 +103,8 @@ func (e *Engine) saveAtShutdown() {
 	if len(e.disk.unsaved) > 0 {
 		if err = e.saveVersions(); err != nil {
 			e.keepUnsaved()
+		} else {
+			e.removeCopy()
 		}
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
@@ -143,10 +145,7 @@ func (e *Engine) saveOnce() bool {
 	e.noteStorageError(err)
 	e.scheduleRewrite()
 	if err == nil {
-		if e.disk.rescued {
-			e.disk.rescued, e.disk.copied = false, nil
-			_ = os.RemoveAll(e.rescueDir()) // a leftover copy is harmless, because the newer document wins
-		}
+		e.removeCopy()
 		e.disk.unsaved, e.disk.wait = nil, firstSaveRetry
 		return true
 	}
@@ -284,12 +283,7 @@ func (e *Engine) saveAndRequestRestart() error {
 // keepUnsaved copies the latest version to RunDir after it could not be stored. Otherwise the next process
 // would go back to the stored version, and act on it if no other replica is running.
 func (e *Engine) keepUnsaved() {
-	select {
-	case <-e.disk.restart:
-		return // the copy for the next process is complete
-	default:
-	}
-	if e.cfg.RunDir == "" {
+	if e.cfg.RunDir == "" || e.isRestarting() {
 		return
 	}
 	last := e.disk.unsaved[len(e.disk.unsaved)-1]
@@ -319,6 +313,32 @@ func (e *Engine) copyToRunDir(root *etree.Element, mark replica.Mark) error {
 	return keep.AddMarked(disk.Marked{Root: root, Mark: disk.Mark(mark)})
 }
 
+// isRestarting reports whether a restart has been requested. The copy in RunDir then belongs to the next process.
+func (e *Engine) isRestarting() bool {
+	select {
+	case <-e.disk.restart:
+		return true
+	default:
+		return false
+	}
+}
+
+// removeCopy removes the copy in RunDir when it is no longer needed.
+func (e *Engine) removeCopy() {
+	if e.disk.rescued && !e.isRestarting() {
+		e.disk.rescued, e.disk.copied = false, nil
+		_ = os.RemoveAll(e.rescueDir()) // on failure, the next process tries again
+	}
+}
+
+// finalizeCopy runs after the engine's goroutines have ended. Once the stack has stopped, the copy in RunDir must not
+// replace an empty CIB directory, because the node may join another cluster next.
+func (e *Engine) finalizeCopy() {
+	if e.disk.rescued && !e.isRestarting() && e.core.StackStopping() && os.WriteFile(e.needsStoredFile(), nil, 0o600) != nil {
+		e.removeCopy()
+	}
+}
+
 func isMountStale(dir string) bool {
 	text, err := os.ReadFile(mountinfo)
 	return err == nil && disk.Stale(string(text), dir)
@@ -332,15 +352,17 @@ func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-store
 
 // recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It compares
 // that document with the one that the caller loaded from the CIB directory, and returns the newer of the two.
-func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
+// The argument empty is set if the directory has no CIB, not even one that is damaged or unreadable.
+func (e *Engine) recoverUnsaved(root *etree.Element, empty bool) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
 	}
 	if _, err := os.Stat(e.rescueDir()); err != nil {
 		return root
 	}
-	if _, err := os.Stat(e.needsStoredFile()); err == nil && root == nil {
-		_ = os.RemoveAll(e.rescueDir()) // the directory is in memory and belongs to this daemon
+	e.disk.rescued = true
+	if _, err := os.Stat(e.needsStoredFile()); err == nil && empty {
+		e.removeCopy()
 		return nil
 	}
 	s, err := disk.Open(e.rescueDir(), 1)
@@ -349,12 +371,13 @@ func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	}
 	left, _ := s.Load()
 	if left == nil || (root != nil && operation.VersionOf(left).Compare(operation.VersionOf(root)) <= 0) {
+		e.removeCopy()
 		return root
 	}
 	e.cfg.Log.Warn("recovering the CIB from the temporary copy that cibd saved before it restarted",
 		"version", operation.VersionOf(left).String())
 	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.recoverDiscards()
-	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
+	e.disk.unsaved = []*replica.Persist{{Root: left, Mark: e.disk.mark}}
 	e.disk.copied = slices.Clone(e.disk.discards)
 	return left
 }

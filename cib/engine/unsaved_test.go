@@ -87,3 +87,71 @@ func TestEmptyingTheDirectoryEndsUnsavedChanges(t *testing.T) {
 		}
 	})
 }
+
+// The node may be about to join another cluster, and emptying a directory that is already empty leaves no trace.
+func TestStoppingTheStackEndsACopyThatWasNeverStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, run := t.TempDir(), t.TempDir()
+		// A file in the place of the directory for discarded documents makes every save fail.
+		if err := os.WriteFile(filepath.Join(dir, "discarded"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		e := openLoneNode(t, dir, run)
+		if err := create(t.Context(), e, "old"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(storageCheckInterval)
+		synctest.Wait()
+		e.discards.put(e.current.Load().root)
+		if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
+			t.Fatal(err)
+		}
+		if err := create(t.Context(), e, "unsaved"); err == nil {
+			t.Fatal("the write was stored")
+		}
+		synctest.Wait()
+		killed := t.TempDir()
+		if err := errors.Join(os.CopyFS(killed, os.DirFS(run)), e.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if got := text(t, openLoneNode(t, t.TempDir(), killed)); !strings.Contains(got, `id="unsaved"`) {
+			t.Errorf("after a kill of the daemon, the node has\n%s", got)
+		}
+		if got := text(t, openLoneNode(t, t.TempDir(), run)); strings.Contains(got, "<primitive") {
+			t.Errorf("after a stop of the stack, the node has\n%s", got)
+		}
+	})
+}
+
+func TestUnreadableDirectoryKeepsUnsavedChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, run := stopWithUnsavedChange(t)
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "cib.xml"), []byte("<cib"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := text(t, openLoneNode(t, dir, run)); !strings.Contains(got, `id="unsaved"`) {
+			t.Errorf("a node that cannot read its files has\n%s", got)
+		}
+	})
+}
+
+// An outdated copy could later win against a directory that was damaged or restored.
+func TestOutdatedCopyIsRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, run := stopWithUnsavedChange(t)
+		leftover := t.TempDir()
+		if err := os.CopyFS(leftover, os.DirFS(run)); err != nil {
+			t.Fatal(err)
+		}
+		for _, run := range []string{run, leftover} {
+			e := openLoneNode(t, dir, run)
+			if err := e.Close(); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := os.Stat(e.rescueDir()); err == nil {
+				t.Errorf("%s remains although the disk has caught up", e.rescueDir())
+			}
+		}
+	})
+}

@@ -121,14 +121,15 @@ const (
 }
 aside=$QUORATE_ROOT$1
 `
-	moveAside = moveFiles + `mkdir -p -m 700 "$aside"; move "$QUORATE_ROOT/" "$aside"; touch "$aside/complete"`
-	moveBack  = moveFiles + `[ -d "$aside" ] || exit 0
+	moveAside = moveFiles + `mkdir -p -m 700 "$aside"; move "$QUORATE_ROOT/" "$aside"; touch "$aside/complete"
+rm -rf "$QUORATE_ROOT/run/quorate/cib-unsaved"`
+	moveBack = moveFiles + `[ -d "$aside" ] || exit 0
 if [ -e "$aside/complete" ]; then move "$QUORATE_ROOT/" "$aside/attempt"; fi
 move "$aside" "$QUORATE_ROOT"`
 )
 
 // backUpFilesStep moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could
-// replace the cluster's CIB.
+// replace the cluster's CIB. For the same reason, it deletes the copy that cibd keeps while it cannot store the CIB.
 func (c Cluster) backUpFilesStep(hosts []string) Step {
 	dir := "/var/backups/quorate-" + c.stamp()
 	return Step{

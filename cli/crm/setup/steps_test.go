@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/quorate/quorate/cli/remote"
+)
+
+// The copy survives a kill of the stack, and could replace the CIB of the node's next cluster.
+func TestMovingFilesAsideRemovesTheUnsavedCIB(t *testing.T) {
+	root := t.TempDir()
+	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")
+	if err := os.MkdirAll(unsaved, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	args := remote.Script(moveAside, "/var/backups/old")
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "QUORATE_ROOT="+root)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if _, err := os.Stat(unsaved); err == nil {
+		t.Error("the copy remains")
+	}
+}
