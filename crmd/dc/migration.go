@@ -59,8 +59,8 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
-		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
-			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(last, "migrate_target"))
+		if record := migrateToRecord(rsc); s.isOpenOnSource(record) {
+			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(record, "migrate_target"))
 		}
 	}
 	for i := range s.migrations {
@@ -69,6 +69,25 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 		}
 	}
 	s.reprobeTargets()
+}
+
+// isOpenOnSource reports whether the history on the source of a migration leaves open that the resource arrives on the
+// target. The argument is the migrate_to record, and may be nil. No operation on the target can end such a migration.
+//
+// If the source has run later operations, a target that has shut down is exempt. The scheduler lets a target leave only
+// after the source has stopped the resource or been fenced, so the record is left over from an old migration.
+func (s *nodeStates) isOpenOnSource(record *etree.Element) bool {
+	if record == nil {
+		return false
+	}
+	return history.Last(record.Parent()) == record ||
+		status.MayStillMigrate(record) && !s.hasShutDown(attrs.NodeID(s.Root, document.Get(record, "migrate_target")))
+}
+
+// hasShutDown reports whether a cluster node is down and needs no fencing.
+func (s *nodeStates) hasShutDown(uuid string) bool {
+	n := s.Peers.ByUUID(uuid)
+	return n != nil && s.Record(n).ExpectedDown()
 }
 
 // takeMigrationOrders stops tracking the migrate_to actions whose source node is lost, as reported by isLost. If the
@@ -152,14 +171,14 @@ func (s *nodeStates) findErasedMigrations() {
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		record := migrateToRecord(records)
-		isLast := document.Get(history.Last(records), "operation") == "migrate_to"
+		isOpen := s.isOpenOnSource(record)
 		switch {
 		case joining:
 			unfinished = append(unfinished, m)
-		case record != nil && !isLast && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record):
-			// The migration is over: the source has run a later operation, and the scheduler can rely on the target's
-			// history. The later operation alone would not prove that the migration is over.
-		case record == nil, s.isWrittenOff(m.source), !isLast && s.targetHistoryMayMislead(m, record):
+		case record != nil && !isOpen && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record):
+			// The migration is over: the source has ended its part, and the scheduler can rely on the target's history.
+			// Neither fact alone would prove that the migration is over.
+		case record == nil, s.isWrittenOff(m.source), !isOpen && s.targetHistoryMayMislead(m, record):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
 		default:
@@ -190,7 +209,7 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 // A target that has shut down is exempt. It cannot be probed, so the doubt would get it fenced.
 func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
-	if n := s.Peers.ByUUID(uuid); n != nil && s.Record(n).ExpectedDown() {
+	if s.hasShutDown(uuid) {
 		return false
 	}
 	last := history.Last(s.HistoryOf(uuid, m.resource))

@@ -219,7 +219,7 @@ func (s *scheduler) holdMigrationTargets(managed bool) map[*node]bool {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {
 			leaving := !target.Remote && target.Online && target.Shutdown && !target.Unclean
-			if leaving && managed && !n.IsGuest() && s.c.CanFence(n) && s.c.IsRunByQuorate() {
+			if leaving && managed && n.Unclean && !n.IsGuest() && s.c.CanFence(n) && s.c.IsRunByQuorate() {
 				target.MigrationPending, sources[n] = true, true
 			}
 		}

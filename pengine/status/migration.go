@@ -362,6 +362,32 @@ func (h *entry) isLatest() bool {
 	return true
 }
 
+// MayStillMigrate reports whether a migrate_to entry stands for a failed migration that can still bring the resource to
+// its target. That is possible until a later entry on the source shows the state of the resource there. A stop that is
+// pending or has failed does not, because the agent or a hypervisor may still be working. The entry may be nil.
+func MayStillMigrate(to *etree.Element) bool {
+	if to == nil || ExitCode(intAttr(to, "rc-code", 1)) == ExitOK {
+		return false
+	}
+	return !slices.ContainsFunc(historyEntries(to.Parent()), func(op *etree.Element) bool {
+		return endsMigration(op) && (isPendingEntry(op) || NewerOp(op, to) > 0)
+	})
+}
+
+// endsMigration reports whether an entry on the source of an earlier migration proves that the migration is over.
+func endsMigration(op *etree.Element) bool {
+	rc := ExitCode(intAttr(op, "rc-code", 1))
+	switch document.Get(op, "operation") {
+	case "start", "migrate_from":
+		return true
+	case "stop":
+		return rc == ExitOK
+	case "monitor":
+		return rc == ExitOK || rc == ExitNotRunning || rc == ExitPromoted
+	}
+	return false
+}
+
 func (h *entry) handleMigrateToFailure() {
 	source, target, ok := h.migrationNodes("migrate_source")
 	if !ok {
@@ -374,6 +400,9 @@ func (h *entry) handleMigrateToFailure() {
 	sourceNewer, targetNewer := h.changedAfter(source, h.xml), h.hasTargetActed(source, target, from)
 	if !targetNewer && (!sourceNewer || known) && h.isRecordedByQuorate() {
 		h.c.fenceAbsentTarget(r, t)
+	}
+	if t != nil && MayStillMigrate(h.xml) {
+		h.n.MigratingTo = append(h.n.MigratingTo, t)
 	}
 	if known && !targetNewer {
 		r.FailedSource, r.FailedTarget = h.n, t

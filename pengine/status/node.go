@@ -55,7 +55,8 @@ type Node struct {
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
 	Reconnecting bool
-	// MigratingTo lists the targets of this node's pending migrations if this node is unclean.
+	// MigratingTo lists the targets of this node's failed migrations that may still complete. If this node is
+	// unclean, it also lists the targets of its pending migrations.
 	MigratingTo []*Node
 	// MigrationPending is set while a migrate_to with this node as its target is running. The
 	// scheduler also sets it if the migration's source is about to be fenced.
