@@ -59,8 +59,8 @@ func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.takeMigrationOrders(func(source string) bool { return source == uuid })
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
-		if record := migrateToRecord(rsc); s.isOpenOnSource(record) {
-			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(record, "migrate_target"))
+		if s.isOpenOnSource(rsc) {
+			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(migrateToRecord(rsc), "migrate_target"))
 		}
 	}
 	for i := range s.migrations {
@@ -72,16 +72,17 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 }
 
 // isOpenOnSource reports whether the history on the source of a migration leaves open that the resource arrives on the
-// target. The argument is the migrate_to record, and may be nil. No operation on the target can end such a migration.
+// target. The argument is an <lrm_resource> element or nil. No operation on the target can end such a migration.
 //
 // If the source has run later operations, a target that has shut down is exempt. The scheduler lets a target leave only
 // after the source has stopped the resource or been fenced, so the record is left over from an old migration.
-func (s *nodeStates) isOpenOnSource(record *etree.Element) bool {
+func (s *nodeStates) isOpenOnSource(records *etree.Element) bool {
+	record := migrateToRecord(records)
 	if record == nil {
 		return false
 	}
-	return history.Last(record.Parent()) == record ||
-		status.MayStillMigrate(record) && !s.hasShutDown(attrs.NodeID(s.Root, document.Get(record, "migrate_target")))
+	return history.Last(records) == record ||
+		status.MayStillMigrate(records, record) && !s.hasShutDown(attrs.NodeID(s.Root, document.Get(record, "migrate_target")))
 }
 
 // hasShutDown reports whether a cluster node is down and needs no fencing.
@@ -171,7 +172,7 @@ func (s *nodeStates) findErasedMigrations() {
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
 		record := migrateToRecord(records)
-		isOpen := s.isOpenOnSource(record)
+		isOpen := s.isOpenOnSource(records)
 		switch {
 		case joining:
 			unfinished = append(unfinished, m)

@@ -365,11 +365,14 @@ func (h *entry) isLatest() bool {
 // MayStillMigrate reports whether a migrate_to entry stands for a failed migration that can still bring the resource to
 // its target. That is possible until a later entry on the source shows the state of the resource there. A stop that is
 // pending or has failed does not, because the agent or a hypervisor may still be working. The entry may be nil.
-func MayStillMigrate(to *etree.Element) bool {
+//
+// The caller passes the <lrm_resource> element that holds the entry, because the elements of a controller's CIB have no
+// reliable parent (see [document.Draft]).
+func MayStillMigrate(history, to *etree.Element) bool {
 	if to == nil || ExitCode(intAttr(to, "rc-code", 1)) == ExitOK {
 		return false
 	}
-	return !slices.ContainsFunc(historyEntries(to.Parent()), func(op *etree.Element) bool {
+	return !slices.ContainsFunc(historyEntries(history), func(op *etree.Element) bool {
 		return endsMigration(op) && (isPendingEntry(op) || NewerOp(op, to) > 0)
 	})
 }
@@ -401,7 +404,7 @@ func (h *entry) handleMigrateToFailure() {
 	if !targetNewer && (!sourceNewer || known) && h.isRecordedByQuorate() {
 		h.c.fenceAbsentTarget(r, t)
 	}
-	if t != nil && MayStillMigrate(h.xml) {
+	if t != nil && MayStillMigrate(h.xml.Parent(), h.xml) {
 		h.n.MigratingTo = append(h.n.MigratingTo, t)
 	}
 	if known && !targetNewer {

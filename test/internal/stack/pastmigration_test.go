@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+)
+
+// A migration has finished, and its target has shut down. The loss of the source must not get the target fenced,
+// whatever made the source write its history again during the migration.
+func TestTargetOfAFinishedMigrationIsNotFencedWithItsSource(t *testing.T) {
+	for name, step := range map[string]string{
+		"no event":            "write",
+		"a node joins":        "add-node",
+		"controller restarts": "kill node=node2 daemon=crmd",
+		"CIB daemon restarts": "kill node=dc daemon=cibd",
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: `cluster nodes=5
+				resource name=vm kind=vm prefer=node2 migrate_from=15s
+				move resource=vm to=node3
+				` + step + ` on=migrate_from after=1s
+				move resource=vm to=node4
+				shutdown node=node3 for=10m
+				power-off node=node2 for=1m`}
+			trace, failure := v.play(t, 0)
+			if failure != nil {
+				t.Error(failure)
+			}
+			for node, want := range map[string]bool{"node2": true, "node3": false} {
+				if got := strings.Contains(trace, "the fence agent starts: reboot "+node); got != want {
+					t.Errorf("%s is fenced: %t, want %t", node, got, want)
+				}
+			}
+		})
+	}
+}
+
+// The source of a failed migration has run the resource since, so its loss casts no doubt on the target.
+func TestTargetOfARecoveredMigrationIsNotProbedAgain(t *testing.T) {
+	v := variant{text: `cluster nodes=5
+		resource name=vm kind=vm prefer=node2
+		fail-action resource=vm action=migrate_to how=error
+		move resource=vm to=node3
+		move resource=vm to=node2 on=migrate_to after=10ms
+		power-off node=node2 for=1m`}
+	trace, failure := v.play(t, 0)
+	if failure != nil {
+		t.Error(failure)
+	}
+	if strings.Contains(trace, "probing the target of a live migration") {
+		t.Error("the DC has the target probed again")
+	}
+}
