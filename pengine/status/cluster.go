@@ -158,7 +158,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	if root == nil || root.Tag != "cib" {
 		return nil, ErrNotCIB
 	}
-	c := &Cluster{Root: normalize(privateCopy(schema.Current(root))), Now: set.Now, Sanitized: set.Sanitized}
+	c := &Cluster{Root: normalize(privateCopy(schema.Current(root), !set.LocationOnly)), Now: set.Now, Sanitized: set.Sanitized}
 	c.noReconnect = strings.Fields(set.NoReconnect)
 	c.Quorate = value.True(document.Get(c.Root, "have-quorum"))
 	config := document.Child(c.Root, "configuration")
@@ -182,19 +182,28 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 }
 
 // privateCopy copies the parts of a CIB that unpacking may modify. The status section, which can be
-// much larger than the rest, is shared instead.
-func privateCopy(root *etree.Element) *etree.Element {
+// much larger than the rest, is shared instead, unless its history is needed and has unreliable parents.
+func privateCopy(root *etree.Element, needsHistory bool) *etree.Element {
 	cp := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
 		switch e, ok := t.(*etree.Element); {
 		case !ok:
-		case e.Tag == "status":
+		case e.Tag == "status" && (!needsHistory || hasReliableParents(e)):
 			cp.Child = append(cp.Child, e) // the element's parent is still the original document
 		default:
 			cp.AddChild(document.Clone(e))
 		}
 	}
 	return cp
+}
+
+// hasReliableParents reports whether all descendants of e know their parents. They may not in a document that was
+// built with a [document.Draft], as in the daemons. Unpacking finds the other entries of a history through the parent.
+func hasReliableParents(e *etree.Element) bool {
+	return !slices.ContainsFunc(e.Child, func(t etree.Token) bool {
+		child, isElement := t.(*etree.Element)
+		return isElement && (child.Parent() != e || !hasReliableParents(child))
+	})
 }
 
 func (c *Cluster) errorf(format string, args ...any) {
