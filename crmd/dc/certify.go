@@ -136,7 +136,7 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 	if n == nil {
 		return true
 	}
-	if n.Online && !n.Unclean && leavesRoleOpen(c, n, last) {
+	if n.Online && !n.Unclean && leavesRoleOpen(c, n, rsc, last) {
 		return false
 	}
 	return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
@@ -148,17 +148,16 @@ func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool
 // leavesRoleOpen reports whether an operation record leaves it uncertain if the resource is promoted. A pending
 // operation and a failed promotion always do. So does a failed demotion, or a failed stop in place of a demotion,
 // unless that operation has on-fail=ignore.
-func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool {
+func leavesRoleOpen(c *status.Cluster, n *status.Node, rsc string, last *etree.Element) bool {
+	id := status.StripInstance(rsc)
 	switch task := document.Get(last, "operation"); {
 	case history.IsPending(last):
 		return true
 	case task == "promote":
 		return document.Get(last, "rc-code") != "0"
 	case task == "stop":
-		id := status.StripInstance(document.ID(last.Parent()))
 		return slices.ContainsFunc(n.Running, func(r *status.Resource) bool { return status.StripInstance(r.ID) == id })
 	case task == "demote":
-		id := status.StripInstance(document.ID(last.Parent()))
 		return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
 			meta := c.OpMeta(r, n, task, 0, r.Operation(task, 0, true))
 			return status.StripInstance(r.ID) == id && c.OnFailOf(r, task, 0, meta) == status.OnFailIgnore
