@@ -91,18 +91,7 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 // A document that the daemon could not store must survive a restart of the daemon.
 func TestUnsavedDocumentSurvivesDaemonRestart(t *testing.T) {
 	dir, run := t.TempDir(), t.TempDir()
-	open := func() *Engine {
-		t.Helper()
-		e, err := Open(Config{
-			Bus: cibtest.NewNet().Bus(1, "node1"), Dir: dir, RunDir: run, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = e.Close() })
-		return e
-	}
-	e := open()
+	e := openLoneNode(t, dir, run)
 	if err := create(t.Context(), e, "a"); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +107,7 @@ func TestUnsavedDocumentSurvivesDaemonRestart(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
 		t.Fatal(err)
 	}
-	if got := text(t, open()); !strings.Contains(got, `id="a"`) {
+	if got := text(t, openLoneNode(t, dir, run)); !strings.Contains(got, `id="a"`) {
 		t.Errorf("the next process has\n%s", got)
 	}
 }

@@ -17,22 +17,7 @@ func TestNewMetaAttributeOverridesReferencesAndTemplates(t *testing.T) {
 <primitive id="refers" class="ocf" provider="pacemaker" type="Dummy">
 <meta_attributes id="refers-meta_attributes"/><meta_attributes id-ref="shared"/></primitive>
 <primitive id="inherits" template="t"/><group id="g"><primitive id="member" template="t"/></group>`
-	for target, affected := range map[string]string{"refers": "refers", "inherits": "inherits", "g": "member"} {
-		b := newFixture(t)
-		if err := os.WriteFile(b.path, []byte(strings.Replace(site, "<resources>", resources, 1)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		for _, role := range []string{"Stopped", "Started"} {
-			b.must("-r " + target + " --meta -p target-role -v " + role)
-			c, err := status.Unpack(b.root(), status.Settings{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := c.FindResource(affected, status.MatchBasename).Meta["target-role"]; got != role {
-				t.Errorf("%s: the target-role is %q, want %q", affected, got, role)
-			}
-		}
-	}
+	checkTargetRoleTakesEffect(t, resources, map[string]string{"refers": "refers", "inherits": "inherits", "g": "member"})
 }
 
 func TestMetaAttributeOfACloneOverridesItsDescendants(t *testing.T) {
@@ -41,7 +26,13 @@ func TestMetaAttributeOfACloneOverridesItsDescendants(t *testing.T) {
 <clone id="cloned-child"><primitive id="child" template="t"/></clone>
 <clone id="cloned-group"><group id="g"><primitive id="member" class="ocf" provider="pacemaker" type="Dummy">
 <meta_attributes id="m-meta"><nvpair id="m-role" name="target-role" value="Started"/></meta_attributes></primitive></group></clone>`
-	for target, affected := range map[string]string{"cloned-child": "child", "child": "child", "cloned-group": "member", "g": "member"} {
+	checkTargetRoleTakesEffect(t, resources, map[string]string{"cloned-child": "child", "child": "child", "cloned-group": "member", "g": "member"})
+}
+
+// checkTargetRoleTakesEffect sets the target-role of each key of targets, and checks the resource that the value names.
+func checkTargetRoleTakesEffect(t *testing.T, resources string, targets map[string]string) {
+	t.Helper()
+	for target, affected := range targets {
 		b := newFixture(t)
 		if err := os.WriteFile(b.path, []byte(strings.Replace(site, "<resources>", resources, 1)), 0o600); err != nil {
 			t.Fatal(err)
