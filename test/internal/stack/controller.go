@@ -221,6 +221,9 @@ func (c *controller) act(a step.Action) {
 		c.joinGroup()
 	case step.LeaveGroup:
 		c.leaving = true
+		if a.Disarm {
+			c.disarm()
+		}
 		c.leave(a, c.w.now+flushTimeout)
 	case step.Send:
 		if c.member != nil {
@@ -357,6 +360,14 @@ func (c *controller) feed(a step.Feed) {
 	}
 }
 
+// disarm stops the watchdog of a leaving node. As in crmd/engine, it does not wait for the queued CIB writes.
+func (c *controller) disarm() {
+	if c.m.procs[executorDaemon].running() {
+		c.m.lease = step.Lease{}
+		c.m.feedWatchdog(0)
+	}
+}
+
 // leave shuts the controller down. It waits for queued CIB writes, clears the executor's history,
 // leaves the process group and exits.
 func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
@@ -366,10 +377,6 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 	}
 	c.after(c.w.randomBetween(time.Millisecond, 5*time.Millisecond), func() {
 		if c.m.procs[executorDaemon].running() {
-			if a.Disarm {
-				c.m.lease = step.Lease{}
-				c.m.feedWatchdog(0)
-			}
 			c.m.executor.forget("")
 		}
 		if c.member != nil {

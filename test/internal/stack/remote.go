@@ -72,16 +72,26 @@ func (m *machine) managingNode() *machine {
 	return nil
 }
 
+// bootGuest starts the guest of a container. The model has only one machine for each guest. If the container already
+// runs on another host, which only a lying device or disabled fencing allows, that machine stays where it is.
 func (w *world) bootGuest(host *machine, container *resource) {
-	if guest := w.machine(container.guest); guest != nil {
+	if guest := w.machine(container.guest); guest != nil && !guest.on {
 		guest.remote.host = host
 		guest.powerOn()
 	}
 }
 
+// haltGuest turns off the guest of a container. If the container also runs on another host, the guest boots there.
 func (w *world) haltGuest(host *machine, container *resource) {
-	if guest := w.machine(container.guest); guest != nil && guest.remote.host == host {
-		guest.powerOff("its container was stopped")
+	guest := w.machine(container.guest)
+	if guest == nil || guest.remote.host != host {
+		return
+	}
+	guest.powerOff("its container was stopped")
+	for _, other := range w.nodes {
+		if s := other.services[container.name]; other != host && s.active() && s.started {
+			w.bootGuest(other, container)
+		}
 	}
 }
 
