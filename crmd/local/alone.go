@@ -61,8 +61,11 @@ func (l *Node) GroupJoined() {
 // QuorumLost begins to stop this node's resources if fencing is disabled, because the other
 // partition will start them. The DC of this partition plans the same stops, but waiting for its
 // plan would delay recovery on the other nodes.
+//
+// If all absent nodes have shut down, there is no other partition. The stops are then left to the DC, which also keeps
+// the orders between resources on different nodes.
 func (l *Node) QuorumLost() {
-	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() {
+	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || l.isQuorumDown() {
 		return
 	}
 	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")
