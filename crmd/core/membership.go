@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/alerts"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/messaging"
 )
@@ -104,6 +105,9 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	}
 	n.Member = messaging.MemberID{}
 	c.calls.NodeGone(n)
+	if l.Reason == messaging.ReasonLeave && c.isStillLost(n) {
+		l.Reason = messaging.ReasonProcDown
+	}
 	in := nodes.ControllerDied
 	switch l.Reason {
 	case messaging.ReasonLeave:
@@ -139,6 +143,15 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	if c.confirmLateFencing(n) || wasUnconfirmed {
 		c.notifyIfDown(n)
 	}
+}
+
+// isStillLost reports whether a node was lost with active resources, and has returned but not joined yet. A clean exit
+// of its controller then says nothing about those resources, which may belong to an earlier boot. It is safe to disregard
+// that exit, because it could just as well have happened unseen, a moment before the node returned.
+func (c *Core) isStillLost(n *peer.Node) bool {
+	v := c.view
+	r := v.Record(n)
+	return r.Is(nodes.Member) && r.Away() && v.Runs(n.UUID()) && document.Get(v.NodeState(n.UUID()), "expected") == "member"
 }
 
 // setGraceTimer sets the timer for the grace period that ends first.

@@ -301,8 +301,12 @@ func (l *Node) releaseWatchdog() bool {
 	}
 	mayBeArmed := w.armed > 0 || w.triedFeed
 	w.armed, w.promised = 0, 0
-	w.note = "the cluster stack is stopped"
-	l.publishWatchdog()
+	// An idle node that never armed its watchdog has nothing to report. If its ring is just merging, a report would
+	// replace that of its previous boot, on which the other nodes rely to fence that boot.
+	if mayBeArmed || l.leavesResources() {
+		w.note = "the cluster stack is stopped"
+		l.publishWatchdog()
+	}
 	return mayBeArmed
 }
 
