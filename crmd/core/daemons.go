@@ -172,6 +172,9 @@ func (c *Core) checkDaemons() {
 	d.ticking = false
 	names := d.unusableNames(v.Now.Mono, reportAfter, step.Daemons()...)
 	c.reportDaemons(names)
+	if !c.hasCIBOutage() {
+		c.node.ForgetManagement()
+	}
 	if names != "" {
 		d.unfitUntil = v.Now.Mono + avoidDCFor
 		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
@@ -238,13 +241,20 @@ func (c *Core) reportDaemons(names string) {
 	switch {
 	case !due || v.Member == (messaging.MemberID{}):
 	case v.Speakers.Version() >= wire.OutageSince:
-		v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names}})
+		report := &wire.Outage{Daemons: names}
+		if c.hasCIBOutage() {
+			report.Held = c.node.HeldResources()
+		}
+		v.Send(&wire.Message{Outage: report})
 	case names != c.daemonsInStatus() && !slices.Contains(strings.Fields(names), string(step.CIBDaemon)):
 		v.Emit(step.Attr{Token: v.NextToken(), Up: cib.AttrUpdate{
 			Node: v.Cfg.Name, Name: crmd.AttrUnusableDaemons, Value: names, Delete: names == "",
 		}})
 	}
 }
+
+// hasCIBOutage reports whether the local CIB daemon is down, hung or crashing, so that the CIB may be outdated.
+func (c *Core) hasCIBOutage() bool { return c.daemons.outages[step.CIBDaemon].Ongoing(c.view.Now.Mono) }
 
 // canBeReplaced reports whether other nodes could take over if this one withdrew.
 func (c *Core) canBeReplaced() bool {

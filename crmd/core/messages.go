@@ -138,6 +138,10 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 		}
 	case m.FenceRecall != nil:
 		c.node.OnFenceRecall(from, m.FenceRecall)
+	case m.Management != nil:
+		if c.hasCIBOutage() {
+			c.node.OnManagement(from, m.Management)
+		}
 	case m.Forget != nil:
 		c.node.OnForget(m.Forget)
 	case m.Expired != nil:
@@ -157,6 +161,9 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 		c.dc.OnAnnounce(from, m.Announce)
 	case m.Outage != nil:
 		c.dc.OnOutage(n, m.Outage)
+		if !c.hasCIBOutage() && c.view.Speakers.Version() >= wire.OutageSince {
+			c.node.ReportManagement(n, m.Outage.Held)
+		}
 	case m.Ack != nil:
 		c.dc.OnAck(m.Ack)
 	case m.FenceRequest != nil:

@@ -4,11 +4,14 @@
 package local
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/crmd/internal/selfstop"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -27,35 +30,66 @@ const (
 )
 
 // findExemptions determines which resources keep running when this node stops its resources
-// without a DC. It reads the configuration as the scheduler does.
+// without a DC. It reads the configuration as the scheduler does. During an outage of the CIB daemon, the DC's
+// report takes precedence over this node's outdated copy.
 func (l *Node) findExemptions() {
 	l.exemptions = map[string]exemption{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
 		return // no CIB
 	}
-	node := c.FindNode(l.Cfg.Name)
-	maintenance := value.True(l.Seen.Attr(l.UUID(), "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
-	names := l.unprobedResources()
-	for _, r := range l.possiblyActive() {
-		names = append(names, r.ID)
-	}
-	hasOrphans := false
-	for _, id := range names {
-		base, _, _ := strings.Cut(id, ":")
-		conf := c.FindResource(base, status.MatchBasename)
-		switch {
-		case maintenance || conf != nil && !conf.Is(status.Managed):
-			l.exemptions[id] = exemptUnmanaged
-		case conf == nil:
-			hasOrphans = true
-		case runsWithoutQuorum(conf):
-			l.exemptions[id] = exemptUntilShutdown
+	held := l.HeldResources()
+	unmanaged := l.findUnmanaged(c, l.uuid, l.name, held)
+	maps.Copy(unmanaged, l.unmanagedAtDC)
+	for _, r := range held {
+		switch conf := findConfigured(c, r.ID); {
+		case unmanaged[r.ID]:
+			l.exemptions[r.ID] = exemptUnmanaged
+		case conf != nil && runsWithoutQuorum(conf):
+			l.exemptions[r.ID] = exemptUntilShutdown
 		}
 	}
-	if hasOrphans {
-		l.exemptOrphans()
+}
+
+// HeldResources returns the resources that may be active on this node.
+func (l *Node) HeldResources() []wire.HeldResource {
+	var held []wire.HeldResource
+	for _, id := range l.unprobedResources() {
+		held = append(held, wire.HeldResource{ID: id})
 	}
+	for _, r := range l.possiblyActive() {
+		held = append(held, wire.HeldResource{ID: r.ID, Agent: r.Agent})
+	}
+	return held
+}
+
+// findUnmanaged returns the set of a node's resources that the scheduler would leave alone, including deleted ones.
+func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.HeldResource) map[string]bool {
+	node := c.FindNode(name)
+	maintenance := value.True(l.Seen.Attr(uuid, "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
+	unmanaged := map[string]bool{}
+	host := selfstop.Node{UUID: uuid, Name: name}
+	hasOrphans := false
+	for _, r := range held {
+		conf := findConfigured(c, r.ID)
+		unmanaged[r.ID] = maintenance || conf != nil && !conf.Is(status.Managed)
+		hasOrphans = hasOrphans || conf == nil
+		if r.Agent != (lrmd.Agent{}) {
+			host.Active = append(host.Active, selfstop.Resource{ID: r.ID, Agent: r.Agent})
+		}
+	}
+	if hasOrphans && !maintenance {
+		for _, id := range selfstop.UnmanagedOrphans(l.Root, host, l.Now.Wall) {
+			unmanaged[id] = true
+		}
+	}
+	return unmanaged
+}
+
+// findConfigured returns the configured resource of which id is an instance, or nil.
+func findConfigured(c *status.Cluster, id string) *status.Resource {
+	base, _, _ := strings.Cut(id, ":")
+	return c.FindResource(base, status.MatchBasename)
 }
 
 func runsWithoutQuorum(r *status.Resource) bool {
@@ -70,17 +104,6 @@ func (l *Node) needsQuorum(rsc string) bool {
 	}
 	conf := c.FindResource(status.StripInstance(rsc), status.MatchBasename)
 	return conf != nil && !runsWithoutQuorum(conf)
-}
-
-// exemptOrphans exempts the deleted resources that the scheduler would leave running.
-func (l *Node) exemptOrphans() {
-	host := selfstop.Node{UUID: l.uuid, Name: l.name}
-	for _, r := range l.possiblyActive() {
-		host.Active = append(host.Active, selfstop.Resource{ID: r.ID, Agent: r.Agent})
-	}
-	for _, id := range selfstop.UnmanagedOrphans(l.Root, host, l.Now.Wall) {
-		l.exemptions[id] = exemptUnmanaged
-	}
 }
 
 // findPrerequisites returns the operation keys of the actions that must precede the required stops. Those actions run

@@ -54,6 +54,7 @@ type Node struct {
 	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
+	unmanagedAtDC           map[string]bool      // whether each resource is unmanaged, if the DC has reported it
 	fenced                  bool                 // this node has heard of its own fencing, and stops everything
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"github.com/quorate/quorate/internal/msgpack"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -55,12 +56,13 @@ type Message struct {
 	Expired      *Expired      `codec:"expired,omitempty" since:"2"`
 	Outage       *Outage       `codec:"outage,omitempty" since:"3"`
 	FenceRecall  *FenceRecall  `codec:"fence_recall,omitempty" since:"3"`
+	Management   *Management   `codec:"management,omitempty" since:"3"`
 }
 
 // RecallSince is the first version that has [FenceRecall].
 const RecallSince = 3
 
-// OutageSince is the first version that has [Outage].
+// OutageSince is the first version that has [Outage] and [Management].
 const OutageSince = 3
 
 // RecordsSince is the first version whose controllers keep and check self-fencing records. Such a record is a node
@@ -73,6 +75,21 @@ type Outage struct {
 	// Daemons lists the names of the unusable daemons, separated by spaces. It is empty if all
 	// daemons work.
 	Daemons string
+	// Held lists the resources that may be active on the sender, if its CIB daemon is unusable. The DC answers with a
+	// [Management] message.
+	Held []HeldResource
+}
+
+// A HeldResource is a resource that may be active on a node.
+type HeldResource struct {
+	ID    string
+	Agent lrmd.Agent // empty if the resource has yet to be probed
+}
+
+// A Management message tells a node that cannot read the CIB which of its resources the cluster manages.
+type Management struct {
+	To                 messaging.MemberID
+	Managed, Unmanaged []string
 }
 
 // A Vote describes the sender as a candidate in one round of the election.
