@@ -415,10 +415,11 @@ func (w *world) checkFencing(by, target *machine, op string) {
 		st.requested = requestedFencing{op: op, runner: by}
 		return
 	}
-	informed := controllersOf(by.bus)
-	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
-		return !slices.Contains(st.knownDownBy, c) || c.knowledge.unsureUntil[target] > st.downSince
-	})
+	// One informed controller is enough, because the CIB passes its knowledge on to those that have started since.
+	present := controllersOf(by.bus)
+	isInformed := func(c *controller) bool { return slices.Contains(st.knownDownBy, c) }
+	isUnsure := func(c *controller) bool { return isInformed(c) && c.knowledge.unsureUntil[target] > st.downSince }
+	known := slices.ContainsFunc(present, isInformed) && !slices.ContainsFunc(present, isUnsure)
 	// A clean shutdown does not prove that the node is safe if a resource was migrating to it. This
 	// holds even if the resource never arrived, because the cluster cannot know that.
 	known = known && (st.downBy != orderlyShutdown || len(st.incoming) == 0)
