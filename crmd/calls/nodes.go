@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // removeNode tells all controllers to forget a node that has permanently left the cluster. The reply is sent only after
@@ -25,8 +26,8 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	case remote == "":
 	case len(b.Holders(remote)) > 0:
 		return fmt.Errorf("%w: remote node %s is connected: stop or delete its resource first", crmd.ErrInvalid, ev.Node)
-	case b.Runs(remote) && b.Options.Bool("stonith-enabled"):
-		// The removal would delete the history that keeps these resources from starting elsewhere.
+	case b.mayRunResources(remote) && b.Options.Bool("stonith-enabled"):
+		// The removal would delete the records that keep these resources from starting elsewhere.
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
 	}
@@ -36,6 +37,11 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	b.removals[ev.Token] = ev.Node
 	b.Send(&wire.Message{RemoveNode: &wire.RemoveNode{Name: ev.Node}})
 	return nil
+}
+
+// mayRunResources reports whether a remote node has active resources, or was in use when its history was lost.
+func (b *Book) mayRunResources(remote string) bool {
+	return b.Runs(remote) || status.IsMarkedInUse(b.Root, remote) && !b.IsRemoteIdle(remote)
 }
 
 func (b *Book) checkOutsideRing(node string) error {

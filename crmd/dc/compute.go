@@ -55,6 +55,7 @@ func (t *transitions) maybeRunScheduler() {
 	if t.clearRemoteShutdowns() || t.dropDoubtedStatus() {
 		return
 	}
+	t.states.syncRemoteEntries()
 	t.Input(fsa.InPECalc, t.why)
 	t.computing, t.pending, t.stale, t.deferred = t.NextToken(), false, false, 0
 	if !t.settled {

@@ -88,6 +88,7 @@ type transitionJoins interface {
 type transitionStates interface {
 	noteInterruptedMigration(resource, source, target string)
 	markRemoteDown(name string, then func(error))
+	syncRemoteEntries()
 }
 
 // transitionWarnings is what [transitions] needs from the configuration checks.

@@ -56,9 +56,13 @@ func (l *Node) writeRemoteState(r *remote) {
 }
 
 // ensureNodeEntry adds a remote node to the nodes section if it is missing there. The entry survives a loss of the
-// status section, and tells the scheduler that resources may run on the remote node.
+// status section, and tells the scheduler that resources may run on the remote node. With [status.InUseAttr], the entry
+// does so even after the connection has been deleted. From then on, the DC maintains that attribute.
 func (l *Node) ensureNodeEntry(name string) {
-	if document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", name) == nil {
+	switch {
+	case l.DefinesRemote(name) && !status.IsMarkedInUse(l.Root, name):
+		l.ownWrite(l.InUseUpdate(name, ""), nil)
+	case l.NodeEntry(name) == nil:
 		nodes := document.New("nodes")
 		document.Add(nodes, "node", "id", name, "uname", name, "type", "remote")
 		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
@@ -66,7 +70,7 @@ func (l *Node) ensureNodeEntry(name string) {
 }
 
 // restoreNodeEntries restores the entries of attached remote nodes, which are lost if an administrator replaces the
-// configuration. A node whose connection was deleted too is about to be emptied, and needs no entry.
+// configuration. If the connection was deleted too, the DC decides whether the node still needs an entry.
 func (l *Node) restoreNodeEntries() {
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		if r := l.remotes[name]; r.shown && !r.guest && l.primitive(name) != nil {

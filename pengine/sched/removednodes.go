@@ -63,12 +63,20 @@ func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 }
 
 // warnAboutAbandonedResources warns about each removed node that keeps running resources because they are unmanaged.
-// Only the status section still describes such a node. Without the connection's parameters, the cluster could not
-// probe the node after a loss of that section.
+// Only the status section still lists those resources. Without the connection's parameters, the cluster cannot
+// probe the node after a loss of that section. It also warns about each node to which that has happened.
 func (s *scheduler) warnAboutAbandonedResources() {
 	for _, n := range s.nodes {
 		if !n.Remote || n.Connection != nil && !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
 			continue
+		}
+		if n.Unclean && s.c.IsAbandoned(n) && s.fencingOf(n) == nil {
+			s.warnOfBlock("node " + n.Name + " has no configured connection, but may still run resources; " +
+				"to avoid its fencing, restore the connection, or turn the node off and run stonith_admin --confirm " + n.Name)
+		}
+		consequence := "forget them and start them a second time"
+		if n.IsRemote() && s.c.Options.StartupFencing {
+			consequence = "make it necessary to fence the node"
 		}
 		var ids []string
 		for _, r := range n.Running {
@@ -78,8 +86,8 @@ func (s *scheduler) warnAboutAbandonedResources() {
 		}
 		if len(ids) > 0 {
 			s.warnOfBlock("node " + n.Name + " has no configured connection, but still runs unmanaged resources (" +
-				strings.Join(ids, ", ") + "); a restart of the whole cluster would forget them and start them a second time, " +
-				"so first restore the connection or make them managed again")
+				strings.Join(ids, ", ") + "); a restart of the whole cluster would " + consequence +
+				", so first restore the connection or make them managed again")
 		}
 	}
 }

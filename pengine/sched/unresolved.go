@@ -119,7 +119,9 @@ func (r *rsc) promotionsOfClone() (promotions []*action) {
 // resources that its history does not show.
 func (s *scheduler) mayRunUnseen(n *node) bool {
 	switch {
-	case n.Connection == nil || s.canProbeAtOnce(n):
+	case n.Connection == nil:
+		return n.Unclean && s.c.IsAbandoned(n)
+	case s.canProbeAtOnce(n):
 		return false
 	case s.c.WasInUse(n):
 		return true
@@ -168,7 +170,10 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"
 	s.withhold(r.conflictsOfHidden(), warning)
 	isUnmanaged := func(x *status.Resource) bool { return x != nil && !x.Any(status.Managed|status.Blocked) }
-	if !s.c.Quorate || n.Maintenance || !r.Is(status.Managed) || isUnmanaged(n.Connection) || isUnmanaged(n.Connection.Launcher) {
+	if !s.c.Quorate || n.Maintenance || !r.Is(status.Managed) {
+		return
+	}
+	if isUnmanaged(n.Connection) || n.IsGuest() && isUnmanaged(n.Connection.Launcher) {
 		return
 	}
 	s.withhold(r.stopsOfPrerequisites(needs.of(r)), warning)

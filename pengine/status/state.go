@@ -58,6 +58,9 @@ func (c *Cluster) unpackStatus() {
 		if n.Unclean && c.isUnknownButUnused(n) {
 			n.Unclean = false
 		}
+		if c.Options.StartupFencing && c.IsAbandoned(n) {
+			c.FenceNode(n, "its connection was deleted while it may have been running resources", false)
+		}
 	}
 	c.stopOnMigrationTargets()
 	c.recoverFailedMigrations()

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package view
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// NodeEntry returns a node's entry in the nodes section, or nil.
+func (c *Cluster) NodeEntry(uuid string) *etree.Element {
+	return document.ChildWith(document.Section(c.Root, "nodes"), "node", "id", uuid)
+}
+
+// DefinesRemote reports whether the configuration has a connection through which the scheduler can use a remote node.
+func (c *Cluster) DefinesRemote(name string) bool {
+	resources := document.Section(c.Root, "resources")
+	return isConnection(resources, document.ChildWith(resources, "primitive", "id", name))
+}
+
+// InUseUpdate returns a request that sets [status.InUseAttr] for a remote node, and creates the node's entry if
+// necessary. The entry also gets the description, unless that is empty.
+func (c *Cluster) InUseUpdate(name, description string) cib.Request {
+	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: status.InUseAttr}
+	section, entry := place.Update(c.Root, "true")
+	document.Set(entry, "type", "remote")
+	if description != "" {
+		document.Set(entry, "description", description)
+	}
+	nodes := document.New(section)
+	nodes.AddChild(entry)
+	return cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(nodes)}
+}
+
+// IsRemoteIdle reports whether the status section shows that nothing runs on a remote node. The result is false if the
+// section says nothing about the node's resources.
+func (c *Cluster) IsRemoteIdle(name string) bool {
+	state := c.NodeState(name)
+	if document.Get(state, "absent") == "true" {
+		return !c.Runs(name)
+	}
+	lrm := document.Child(state, "lrm")
+	listed := strings.Fields(document.Get(state, status.UnprobedAttr))
+	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
+		listed = append(listed, e.ID)
+	}
+	isUnprobed := func(rsc string) bool { return c.HistoryOf(name, rsc) == nil }
+	return lrm != nil && !c.Runs(name) && !slices.ContainsFunc(listed, isUnprobed)
+}
