@@ -13,6 +13,7 @@ type nodeLoad struct {
 	nodeLimit, migrationLimit int
 	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
+	connecting                int            // starts of remote connections
 }
 
 func newLoad(opts transition.Options) nodeLoad {
@@ -51,6 +52,9 @@ func (l *nodeLoad) remove(a *graph.Action) { l.count(a, -1) }
 func (l *nodeLoad) count(a *graph.Action, by int) {
 	if a.Kind != graph.RscOp {
 		return
+	}
+	if a.OfConnection() && a.Operation == "start" {
+		l.connecting += by
 	}
 	migration := isMigration(a)
 	for _, n := range nodesOf(a) {

@@ -337,7 +337,7 @@ func (m *Machine) advance(now time.Duration, out *Output) {
 func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	again := false
 	for syn := range m.ready.fireable(m.canFire) {
-		if m.opts.BatchLimit > 0 && m.pending >= m.opts.BatchLimit {
+		if m.isBatchFull() {
 			return false
 		}
 		m.ready.remove(syn)
@@ -345,6 +345,12 @@ func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 		again = again || syn.state == synDone
 	}
 	return again
+}
+
+// isBatchFull reports whether batch-limit is reached. An attempt to connect a remote node does not count, because it only
+// waits for that node. The attempts to reach a dead node follow each other without end, and would starve other actions.
+func (m *Machine) isBatchFull() bool {
+	return m.opts.BatchLimit > 0 && m.pending-m.load.connecting >= m.opts.BatchLimit
 }
 
 func (m *Machine) canFire(syn *synapse) bool {
