@@ -58,7 +58,7 @@ func (s *scheduler) updateWithheldActions() bool {
 	s.withholdDependentsOfUnattended()
 	var needs requirements
 	for _, n := range s.nodes {
-		if !s.c.Options.FencingEnabled || n.NoProbes || !s.mayRunUnseen(n) {
+		if !s.c.Options.FencingEnabled || n.NoProbes && !s.c.IsUnknownInMaintenance(n) || !s.mayRunUnseen(n) {
 			continue
 		}
 		if needs == nil {
@@ -123,7 +123,7 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 		return n.Unclean && s.c.IsAbandoned(n)
 	case s.canProbeAtOnce(n):
 		return false
-	case s.c.WasInUse(n):
+	case s.c.WasInUse(n) || s.c.IsUnknownInMaintenance(n):
 		return true
 	case n.IsGuest():
 		return !n.Connection.InBundle() && len(n.Connection.Launcher.ActiveOn) > 0 && s.c.IsUntracked(n)
@@ -139,12 +139,17 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 		return nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
+	// For a node in maintenance, the block replaces a fencing. It therefore covers the resources that are never probed
+	// there, and also the banned ones, because a ban stops nothing during maintenance.
+	unfenced := s.c.IsUnknownInMaintenance(n)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
-			if r.knownOn(n) || r.activeOn(n) || !r.mayBeActiveOn(n) || slices.Contains(prerequisites, r) {
+			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
 				continue
 			}
-			if place := r.allowed.get(n); inUse || place != nil && place.score >= 0 {
+			place := r.allowed.get(n)
+			allowed := place != nil && place.score >= 0
+			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && unfenced {
 				hidden = append(hidden, r)
 			}
 		}
@@ -168,6 +173,9 @@ func (r *rsc) conflictsOfHidden() []*action {
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s := r.s
 	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"
+	if s.c.IsUnknownInMaintenance(n) {
+		warning += "; it is not fenced while it is in maintenance or its connection is unmanaged"
+	}
 	s.withhold(r.conflictsOfHidden(), warning)
 	isUnmanaged := func(x *status.Resource) bool { return x != nil && !x.Any(status.Managed|status.Blocked) }
 	if !s.c.Quorate || n.Maintenance || !r.Is(status.Managed) {

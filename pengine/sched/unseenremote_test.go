@@ -23,7 +23,8 @@ func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
 		})
 	}
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.is-managed=false\n"+service)
-	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+	w.checkAbsent(t, "stonith-far")
+	w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n1")
 }
 
 func TestNothingStartsOnUnseenRemoteNodeInMaintenanceOrStandby(t *testing.T) {
@@ -48,34 +49,34 @@ func TestStartupFencingOfRemoteNodeWaitsForProbesOfItsConnection(t *testing.T) {
 	// The ban does not prove that p is stopped on the node, because it may have been added during the maintenance.
 	const service = "\nprimitive p\nlocation home p n1 100\nlocation ban p far -INFINITY\n" + entryOfFar
 	const notOnFirst = "ran n1 far monitor rc=7 target=7\n"
+	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.target-role=Stopped"+service)
+	w.checkOrder(t, "far_monitor_0@n1", "stonith-far-reboot@far")
+	w.checkOrder(t, "far_monitor_0@n2", "stonith-far-reboot@far")
+	w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
 	for _, meta := range []string{"maintenance=true", "is-managed=false"} {
 		t.Run(meta, func(t *testing.T) {
 			config := "primitive far ocf:pacemaker:remote meta." + meta + service
 			w := scheduleOnTwoNodes(t, "", config)
-			w.checkOrder(t, "far_monitor_0@n1", "stonith-far-reboot@far")
-			w.checkOrder(t, "far_monitor_0@n2", "stonith-far-reboot@far")
-			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+			w.checkAbsent(t, "stonith-far")
+			w.checkAbsent(t, "p_start")
 
 			w = scheduleOnTwoNodes(t, "", config+notOnFirst+"ran n2 far monitor rc=0 target=7\n")
 			w.checkAbsent(t, "stonith-far")
 			w.checkOrder(t, "p_monitor_0@far", "p_start_0@n1")
 
 			w = scheduleOnTwoNodes(t, "", config+notOnFirst+"ran n2 far monitor rc=7 target=7\n")
-			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
+			w.checkAbsent(t, "stonith-far")
+			w.checkAbsent(t, "p_start")
 		})
 	}
 }
 
-func TestUnseenRemoteNodeInMaintenanceOrStandbyIsStillFenced(t *testing.T) {
-	const service = "primitive p\nlocation home p n1 100\n"
-	for _, attr := range []string{"maintenance", "standby"} {
-		entry := `xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">` +
-			`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>` + "\n"
-		for _, connection := range []string{
-			"primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",
-			"primitive far ocf:pacemaker:remote\nran n1 far start rc=1\nran n2 far start rc=1\n",
-		} {
-			scheduleOnTwoNodes(t, "", connection+service+entry).checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
-		}
+func TestUnseenRemoteNodeInStandbyIsStillFenced(t *testing.T) {
+	config := "primitive p\nlocation home p n1 100\n" + entryOfFarWith("standby")
+	for _, connection := range []string{
+		"primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",
+		"primitive far ocf:pacemaker:remote\nran n1 far start rc=1\nran n2 far start rc=1\n",
+	} {
+		scheduleOnTwoNodes(t, "", connection+config).checkOrder(t, "stonith-far-reboot@far", "p_start_0@n1")
 	}
 }

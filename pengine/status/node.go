@@ -189,7 +189,7 @@ func (c *Cluster) CanFence(n *Node) bool {
 			}
 		}
 		return true
-	case !c.Options.FencingEnabled || !c.HaveFencing:
+	case !c.Options.FencingEnabled || !c.HaveFencing || c.IsUnknownInMaintenance(n):
 		return false
 	case c.Quorate || c.Options.NoQuorum == NoQuorumIgnore:
 		return true

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func entryOfFarWith(attr string) string {
+	return `xml nodes <node id="far" uname="far" type="remote"><instance_attributes id="a">` +
+		`<nvpair id="a0" name="remote-in-use" value="true"/>` +
+		`<nvpair id="a1" name="` + attr + `" value="true"/></instance_attributes></node>` + "\n"
+}
+
+func TestUnseenRemoteNodeInMaintenanceBlocksItsResourcesInsteadOfBeingFenced(t *testing.T) {
+	const connection = "primitive far ocf:pacemaker:remote"
+	const services = `primitive plain
+primitive banned
+location l1 banned far -INFINITY
+primitive unprobed
+location l2 unprobed far 10 resource-discovery=never
+primitive local
+location l3 local far -INFINITY resource-discovery=never
+location l4 local n1 100
+bundle b podman.image=i
+clone c meta.promotable=true
+  primitive db
+location l5 c n1 100 role=Promoted
+`
+	inMaintenance := entryOfFarWith("maintenance")
+	for name, config := range map[string]string{
+		"unreachable":               inMaintenance + connection + "\nran n1 far start rc=1\nran n2 far start rc=1",
+		"one failed attempt":        inMaintenance + connection + "\nran n1 far start rc=1",
+		"disabled":                  inMaintenance + connection + " meta.target-role=Stopped",
+		"deleted":                   inMaintenance,
+		"connection in maintenance": entryOfFar + connection + " meta.maintenance=true",
+		"unmanaged connection":      entryOfFar + connection + " meta.is-managed=false",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleOnTwoNodes(t, "", services+config)
+			for _, action := range []string{"stonith-far", "plain_start", "banned_start", "unprobed_start", "b-podman-0_start"} {
+				w.checkAbsent(t, action)
+			}
+			for action := range w {
+				if strings.HasPrefix(action, "db") && strings.Contains(action, "_promote_") {
+					t.Errorf("the graph contains %s", action)
+				}
+			}
+			w.checkOrder(t, "local_monitor_0@n1", "local_start_0@n1")
+		})
+	}
+}
+
+func TestRemoteNodeWithoutConnectionIsFencedOnlyIfItWasInUse(t *testing.T) {
+	const service = "primitive p\nlocation home p n1 100\n"
+	scheduleOnTwoNodes(t, "", service+entryOfFarWith("other")).checkOrder(t, fencingOfFar, "p_start_0@n1")
+	scheduleOnTwoNodes(t, "", service+entryOfFar).checkAbsent(t, "stonith-far")
+	scheduleOnTwoNodes(t, "", service+entryOfFarWith("other")+"option startup-fencing=false").checkAbsent(t, "stonith-far")
+}
