@@ -259,6 +259,7 @@ type location struct {
 	role  status.Role
 	probe status.ProbeMode
 	nodes []place
+	named []*node // the nodes that the constraint selects by name
 }
 
 type place struct {
@@ -365,7 +366,8 @@ func (s *scheduler) addLocation(e *etree.Element, r *rsc, role, value optionalAt
 		s.errorf("ignoring location constraint " + id + " because '" + role.value + "' is not a valid role")
 		return
 	}
-	s.newLocation(id, r, document.Get(e, "resource-discovery"), []place{{n, sc}}).role = filter
+	l := s.newLocation(id, r, document.Get(e, "resource-discovery"), []place{{n, sc}})
+	l.role, l.named = filter, []*node{n}
 }
 
 func locationRole(o optionalAttr) (status.Role, bool) {
@@ -423,7 +425,21 @@ func (s *scheduler) addRuleLocation(e *etree.Element, r *rsc, sub []string) {
 		}
 		places = append(places, place{n, v})
 	}
-	s.newLocation(id, r, document.Get(e, "resource-discovery"), places).role = role
+	l := s.newLocation(id, r, document.Get(e, "resource-discovery"), places)
+	l.role, l.named = role, s.nodesNamedIn(x)
+}
+
+// nodesNamedIn returns the nodes that a rule selects with an expression of the form "#uname eq NAME".
+func (s *scheduler) nodesNamedIn(x *etree.Element) (named []*node) {
+	for e := range document.All(x, "expression") {
+		if document.Get(e, "attribute") != status.AttrName || document.Get(e, "operation") != "eq" {
+			continue
+		}
+		if n := s.findNode(document.Get(e, "value")); n != nil {
+			named = append(named, n)
+		}
+	}
+	return named
 }
 
 // applyOwnLocation applies the scores of a location constraint to the resource itself, but not to

@@ -175,7 +175,7 @@ func (r *rsc) setInstancePriority(k *rsc) {
 				continue
 			}
 			for _, p := range l.nodes {
-				if p.node == chosen {
+				if p.node == chosen || slices.Contains(l.named, p.node) && p.node == k.hostOfReplica(chosen) {
 					k.Priority = k.Priority.Add(p.score)
 				}
 			}
@@ -188,6 +188,18 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	if next == status.RolePromoted {
 		k.promotionPriority = infinity
 	}
+}
+
+// hostOfReplica returns the node that will run the container of the replica n, if r is an instance of that bundle's
+// primitive. Otherwise it returns nil, as it does for a CIB that comes from Pacemaker.
+//
+// A location constraint for the promoted role applies to the replica if it names that host. Other rules are evaluated
+// only for the replica, because a rule such as "not_defined ready" would also match the host of every ready replica.
+func (r *rsc) hostOfReplica(n *node) *node {
+	if !r.isInBundleOn(n) || !r.s.c.IsRunByQuorate() {
+		return nil
+	}
+	return r.s.of[n.Connection.Launcher].node()
 }
 
 // sortPromotable sorts the instances so that the best candidates for promotion come first.
