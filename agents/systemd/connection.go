@@ -36,6 +36,7 @@ type connection struct {
 	manager dbus.BusObject    // for the methods that sd.Conn lacks
 	ended   []<-chan struct{} // one per socket (method calls, signals); closed when that socket disconnects
 	cancel  context.CancelFunc
+	stops   stopTracker
 }
 
 // disconnect closes the connection.
@@ -74,7 +75,13 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 	defer context.AfterFunc(ctx, cancel)()
 	var err error
 	c.Conn, err = sd.NewConnection(func() (*dbus.Conn, error) {
-		conn, err := dial(dbus.WithContext(life))
+		opts := []dbus.ConnOption{dbus.WithContext(life)}
+		if c.manager != nil {
+			// The second socket reports finished jobs, so the tracker is up to date when a stop job ends.
+			// An interceptor is used because a signal channel can reorder the signals.
+			opts = append(opts, dbus.WithIncomingInterceptor(c.stops.observe))
+		}
+		conn, err := dial(opts...)
 		if err != nil {
 			return nil, err
 		}

@@ -96,6 +96,9 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.triggers, _ = p["TriggeredBy"].([]string)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
+	if id, ok := p["Id"].(string); ok {
+		conn.stops.watch(id)
+	}
 	if err := conn.readSurvivors(ctx, name, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
@@ -113,8 +116,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 // hasFailedStop reports whether a unit is a oneshot service whose stop command has failed. The last argument holds the
 // unit's properties. Such a service may still be in effect, because it has no main process that systemd could kill.
 //
-// After its start has succeeded, a oneshot service has no command left that could fail, except those of the stop. The
-// exit status of those commands is not used, because systemd forgets it in a daemon reload.
+// After its start has succeeded, a oneshot service has no command left that could fail, except those of the stop. A
+// failure is therefore attributed to ExecStop=, unless the [stopTracker] has seen those commands succeed.
 //
 // Each attempt to start a unit begins with a check of its conditions. The attempt can then fail without the unit ever
 // becoming "activating", for example if an EnvironmentFile= is missing.
@@ -123,6 +126,9 @@ func (c *connection) hasFailedStop(ctx context.Context, name string, properties 
 	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
 	started, _ := properties["ActiveEnterTimestampMonotonic"].(uint64)
 	if filepath.Ext(name) != ".service" || properties["ActiveState"] != "failed" || started < max(attempted, began) {
+		return false, nil
+	}
+	if id, _ := properties["Id"].(string); c.stops.hasSucceeded(id, started) {
 		return false, nil
 	}
 	p, err := c.GetUnitTypePropertiesContext(ctx, name, "Service")

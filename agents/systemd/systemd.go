@@ -244,8 +244,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	if u.stopFailed {
 		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"systemd unit %s may still be active because its stop command failed or its processes had to be killed; "+
+			"systemd unit %s may still be active because its stop command failed or was not seen to succeed; "+
 				"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
+	}
+	if u.active == "failed" {
+		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)
 	}
 	if len(u.survivors) > 0 {
 		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
