@@ -11,6 +11,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
 )
@@ -33,8 +34,10 @@ type statements map[messaging.MemberID]statement
 func (s statements) rank(members []messaging.MemberID) choice {
 	byIdentity := map[string][]messaging.MemberID{}
 	for _, m := range members {
-		id := s[m].Record.ID
-		byIdentity[id] = append(byIdentity[id], m)
+		st := s[m]
+		if !slices.ContainsFunc(members, func(other messaging.MemberID) bool { return st.yieldsTo(s[other]) }) {
+			byIdentity[st.Record.ID] = append(byIdentity[st.Record.ID], m)
+		}
 	}
 	var best []messaging.MemberID
 	for _, id := range slices.Sorted(maps.Keys(byIdentity)) {
@@ -54,6 +57,26 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	})
 	status := s.bestStatus(members, config)
 	return choice{config: config, status: status, merged: config != status}
+}
+
+// yieldsTo reports whether this document must lose to another one whatever their versions, because only the
+// other one has acknowledged writes to lose. A document that has never had quorum can hold only those acknowledged
+// writes that it inherited. It therefore yields unless it inherited a later version than the other document did, or
+// an administrator has given it a higher admin_epoch.
+func (s *statement) yieldsTo(other statement) bool {
+	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
+	otherWasWritten := other.Configured && other.Record.Term != (term{}) && other.Record.lastWriteTerm() != (term{})
+	return neverHadQuorum && otherWasWritten && s.Record.ID != other.Record.ID &&
+		compareEpochs(s.inherited(), other.Record.Inherited) <= 0 && s.Record.AdminEpoch <= other.Version.AdminEpoch
+}
+
+// inherited returns the version at which the document was taken over from an older release or another program. The
+// first synchronization with terms records that version. Until then, it is the present version.
+func (s *statement) inherited() cib.Version {
+	if s.Record.precedesTerms() && s.Record.Inherited == (cib.Version{}) {
+		return s.Version
+	}
+	return s.Record.Inherited
 }
 
 // succeedsOlderRelease reports whether the document of member m must win a merge against the document
@@ -271,7 +294,9 @@ func (s statements) restrictTo(members []messaging.MemberID) statements {
 // mergedRecord returns the replication record that the group uses after the
 // synchronization. The record's Voter field is not set.
 func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record {
-	merged := s[ch.config].Record
+	chosen := s[ch.config]
+	merged := chosen.Record
+	merged.Inherited = chosen.inherited()
 	merged.Voter, merged.Revoked = false, s.endedGrants(members)
 	for _, m := range members {
 		other := s[m].Record

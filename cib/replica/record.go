@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -68,6 +69,9 @@ type segment struct {
 type record struct {
 	// ID is the identity of the document. It is empty if an older release wrote the document last.
 	ID string `codec:"id,omitempty" json:"id"`
+	// Inherited is the version that the document had when it was taken over from an older release or another
+	// program. It is zero for a document that was created from nothing. See [statement.inherited].
+	Inherited cib.Version `codec:"in" json:"inherited,omitzero"`
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
@@ -116,7 +120,7 @@ type Mark struct {
 const headFormat = "%d.%d.%d.%d.%d.%s"
 
 func (r *record) mark() Mark {
-	if r.ID == "" && len(r.Revoked) == 0 {
+	if r.ID == "" && r.Inherited == (cib.Version{}) && len(r.Revoked) == 0 {
 		return Mark{}
 	}
 	base, err := json.Marshal(r)

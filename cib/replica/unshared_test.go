@@ -1,0 +1,104 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// rebootOnly powers off all nodes, and then starts the given ones in order.
+func (w *simCluster) rebootOnly(nodes ...*node) {
+	w.powerOff()
+	for _, n := range nodes {
+		w.start(n)
+		w.drain()
+	}
+}
+
+// A node that has never had quorum with its document accepts changes, reboots, and meets one node of the majority.
+func TestDocumentThatNeverHadQuorumLosesToAcknowledgedWrite(t *testing.T) {
+	clusters := map[string]func(*testing.T) *simCluster{
+		"new cluster":      func(t *testing.T) *simCluster { return newSimCluster(t, 1, 3) },
+		"upgraded cluster": func(t *testing.T) *simCluster { return newRunningCluster(t, 3, withoutTerms) },
+		"emptied disk": func(t *testing.T) *simCluster {
+			w := newRunningCluster(t, 3, withoutTerms)
+			w.nodes[0].disk, w.nodes[0].mark = nil, Mark{}
+			return w
+		},
+	}
+	for name, create := range clusters {
+		t.Run(name, func(t *testing.T) {
+			withControl(t, "erased first", func(t *testing.T, erase bool) {
+				w := create(t)
+				w.quiet = true
+				alone := w.nodes[0]
+				w.rebootOnly(w.nodes[1:]...)
+				w.commit(w.nodes[1], 1)
+				w.rebootOnly(alone)
+				if erase {
+					w.request(alone, cib.Request{Op: cib.OpErase})
+				}
+				w.commit(alone, 5)
+				w.rebootOnly(w.nodes...)
+				w.wantNothingLost()
+				if missing := w.unsavedWrites(); len(missing) > 0 {
+					t.Errorf("discarded without being saved: %v", missing)
+				}
+			})
+		})
+	}
+}
+
+func TestDocumentThatNeverHadQuorumCanStillWin(t *testing.T) {
+	// Each function prepares node 1 and the majority. Node 1 then accepts one more write without quorum.
+	for name, prepare := range map[string]func(*testing.T) *simCluster{
+		"the majority is not configured": func(t *testing.T) *simCluster {
+			w := newSimCluster(t, 1, 3)
+			w.rebootOnly(w.nodes[1:]...)
+			return w
+		},
+		"the majority has written to replaced disks": func(t *testing.T) *simCluster {
+			w := newRunningCluster(t, 3, withoutTerms)
+			w.commit(w.nodes[0], 3)
+			for _, n := range w.nodes[1:] {
+				n.disk, n.mark = nil, Mark{}
+			}
+			w.rebootOnly(w.nodes[1:]...)
+			w.commit(w.nodes[1], 1)
+			return w
+		},
+		"an older release has written later": func(t *testing.T) *simCluster {
+			w := newRunningCluster(t, 3, withoutTerms)
+			w.rebootOnly(w.nodes...)
+			w.commit(w.nodes[0], 1)
+			w.releases = withoutTerms
+			w.rebootOnly(w.nodes[0], w.nodes[2])
+			w.commit(w.nodes[0], 1)
+			w.releases = nil
+			return w
+		},
+		"the administrator has raised admin_epoch": func(t *testing.T) *simCluster {
+			w := newRunningCluster(t, 3, withoutTerms)
+			w.rebootOnly(w.nodes[1:]...)
+			w.commit(w.nodes[1], 5)
+			w.rebootOnly(w.nodes[0])
+			w.request(w.nodes[0], cib.Request{Op: cib.OpModify, Data: []byte(`<cib admin_epoch="1"/>`)})
+			w.drain()
+			return w
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := prepare(t)
+			alone := w.nodes[0]
+			w.rebootOnly(alone)
+			w.commit(alone, 1)
+			w.rebootOnly(w.nodes...)
+			if !has(w.nodes[1].core.Root(), alone.asked[alone.next]) {
+				t.Error("the configuration of node 1 was discarded")
+			}
+		})
+	}
+}
