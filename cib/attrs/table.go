@@ -62,7 +62,8 @@ type Table struct {
 	names     map[string]nameSummary
 	deleted   int // number of entries that only record a deletion
 	attrIndex attrIndex
-	due       []Key // entries to be written now
+	due       []Key   // entries to be written now
+	sorted    []Entry // caches the result of Entries; nil after a change
 }
 
 // nameSummary summarizes the table entries for one attribute name across all nodes.
@@ -126,6 +127,7 @@ func (t *Table) drop(key Key) {
 }
 
 func (t *Table) updateCounts(e Entry, by int) {
+	t.sorted = nil
 	if e.Deleted && !e.Pending {
 		t.deleted += by
 	}
@@ -227,12 +229,11 @@ func (t *Table) Restore(entries []Entry) {
 
 // Entries returns all entries, sorted by node and name.
 func (t *Table) Entries() []Entry {
-	all := make([]Entry, 0, len(t.entries))
-	for _, e := range t.entries {
-		all = append(all, e)
+	if t.sorted == nil {
+		t.sorted = slices.AppendSeq(make([]Entry, 0, len(t.entries)), maps.Values(t.entries))
+		sortEntries(t.sorted)
 	}
-	sortEntries(all)
-	return all
+	return slices.Clone(t.sorted)
 }
 
 // Dampening returns the stored dampening delay of each attribute that has one.

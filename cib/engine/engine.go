@@ -344,7 +344,9 @@ func (e *Engine) runActions(actions []replica.Action) {
 				e.discards.putOrReplaceLast(a.Root, disk.MaxDiscarded)
 			}
 		case *replica.Checkpoint:
-			e.saveSnapshot(e.snapshot.nextNumber(), a.Snapshot)
+			if number := e.snapshot.nextNumber(); !e.snapshot.extend(number, a.Snapshot) {
+				e.saveSnapshot(number, a.Snapshot)
+			}
 		case *replica.Answer:
 			if c := e.calls[a.ID]; c != nil {
 				delete(e.calls, a.ID)

@@ -22,9 +22,11 @@ import (
 
 const (
 	snapshotName = "cib-status"
-	// snapshotHead is the format of the snapshot file's first line: the kernel's boot ID,
-	// the uptime in nanoseconds, and a checksum.
-	snapshotHead = "%s %d %08x\n"
+	// snapshotHead is the format of the first line of each record in the snapshot file: the kernel's boot ID,
+	// the uptime in nanoseconds, and the checksum and length of the body.
+	snapshotHead = "%s %d %08x %d\n"
+	// The file is rewritten when the appended changes exceed both the snapshot's size and minSnapshotRoom bytes.
+	minSnapshotRoom = 256 << 10
 	// These are the intervals between snapshots: snapshotEvery while the replica's state keeps changing,
 	// and snapshotRefresh while it does not.
 	snapshotEvery   = 250 * time.Millisecond
@@ -35,15 +37,18 @@ const (
 )
 
 // A snapshotFile holds a snapshot of the replica's state, so that the daemon can resume
-// after a restart without a reboot. The file is not synced to disk.
+// after a restart without a reboot. The first record is a whole snapshot, and any further
+// records are changes to it. The file is not synced to disk.
 type snapshotFile struct {
 	path  string // if "", no snapshot is kept
 	boot  string
 	taken atomic.Uint64
 
 	mu      sync.Mutex
-	written uint64 // number of the latest snapshot that was written; guarded by mu
-	failing bool   // guarded by mu
+	written uint64              // number of the latest snapshot that was written; guarded by mu
+	failing bool                // guarded by mu
+	log     replica.SnapshotLog // guarded by mu
+	room    int                 // bytes that may still be appended; guarded by mu
 }
 
 // open returns the snapshot that a previous run of the daemon saved since the last boot,
@@ -58,17 +63,59 @@ func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 	if err != nil {
 		return nil, 0
 	}
-	head, body, _ := bytes.Cut(data, []byte("\n"))
 	var (
-		savedBoot string
-		savedAt   time.Duration
-		sum       uint32
+		snapshot []byte
+		savedAt  time.Duration
 	)
-	_, err = fmt.Sscanf(string(head)+"\n", snapshotHead, &savedBoot, &savedAt, &sum)
-	if err != nil || savedBoot != f.boot || sum != crc32.ChecksumIEEE(body) {
-		return nil, 0
+	// An incomplete record at the end is ignored. The daemon died while writing it, and so never acknowledged it.
+	for {
+		head, rest, complete := bytes.Cut(data, []byte("\n"))
+		var (
+			savedBoot string
+			at        time.Duration
+			sum       uint32
+			length    uint
+		)
+		_, err = fmt.Sscanf(string(head)+"\n", snapshotHead, &savedBoot, &at, &sum, &length)
+		if !complete || length > uint(len(rest)) {
+			return snapshot, sinceBoot() - savedAt
+		}
+		if err != nil || savedBoot != f.boot || sum != crc32.ChecksumIEEE(rest[:length]) {
+			return nil, 0
+		}
+		snapshot, savedAt, data = append(snapshot, rest[:length]...), at, rest[length:]
 	}
-	return body, sinceBoot() - savedAt
+}
+
+// record returns body with its header line.
+func (f *snapshotFile) record(body []byte) []byte {
+	return append(fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body), len(body)), body...)
+}
+
+// extend appends the changes since the previous snapshot to the file. It returns false if the caller must write the
+// whole snapshot instead.
+func (f *snapshotFile) extend(number uint64, s *replica.Snapshot) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change := f.log.Next(s)
+	if change == nil {
+		return false
+	}
+	f.written = number
+	if f.failing {
+		return true // there is no file that could become outdated, so leave the retry to the periodic snapshot
+	}
+	data := f.record(change)
+	f.room -= len(data)
+	if f.room < 0 {
+		return false
+	}
+	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return false
+	}
+	_, err = file.Write(data)
+	return errors.Join(err, file.Close()) == nil
 }
 
 // nextNumber returns the next snapshot number. The event loop calls it whenever it takes a
@@ -78,7 +125,7 @@ func (f *snapshotFile) nextNumber() uint64 { return f.taken.Add(1) }
 // write replaces the snapshot file. If writing fails, the file is removed, so that the
 // daemon never resumes from an outdated snapshot.
 func (f *snapshotFile) write(body []byte) error {
-	data := append(fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body)), body...)
+	data := f.record(body)
 	if f.replace(data) == nil {
 		return nil
 	}
@@ -125,7 +172,8 @@ func (e *Engine) saveSnapshot(number uint64, s *replica.Snapshot) {
 	if err != nil && !f.failing {
 		e.cfg.Log.Warn("cannot save the status section for a restart of this daemon", "file", f.path, "err", err)
 	}
-	f.written, f.failing = number, err != nil
+	f.written, f.failing, f.room = number, err != nil, max(len(body), minSnapshotRoom)
+	f.log.Reset(s)
 }
 
 // saveSnapshotsPeriodically saves the replica's state shortly after it changes.

@@ -103,7 +103,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	if eff == repeatsConfig && c.stampUnchanged(from) {
 		c.persist()
 	}
-	if c.checkpointDue {
+	if c.checkpointDue || len(c.members) == 1 { // a lone replica cannot get the write back from another one
 		c.checkpoint()
 	}
 	c.noteOutcome(from, &m, err)

@@ -32,7 +32,7 @@ type Config struct {
 	// Now is the wall-clock time, for the date of a new document.
 	Now time.Time
 	// Snapshot is the encoded [Snapshot] that the previous run of the daemon saved since
-	// the last boot, or nil.
+	// the last boot, or nil. It may be followed by the changes from a [SnapshotLog].
 	Snapshot []byte
 	// SnapshotAge is the time since Snapshot was taken.
 	SnapshotAge time.Duration
@@ -58,7 +58,7 @@ func Start(cfg Config) *Core {
 	c.section = c.seed
 	var saved savedStatus
 	switch {
-	case decode(cfg.Snapshot, &saved) != nil:
+	case decodeSnapshot(cfg.Snapshot, &saved) != nil:
 		c.former = formerGrants{rec.Granted, noSnapshot}
 	case cfg.SnapshotAge < 0 || cfg.SnapshotAge > MaxSnapshotAge:
 		c.former = formerGrants{saved.Status.Grants, oldSnapshot}
@@ -78,6 +78,7 @@ func Start(cfg Config) *Core {
 type Snapshot struct {
 	saved  savedStatus
 	status *etree.Element
+	group  string // see membership.group
 }
 
 // savedStatus is the encoded form of a snapshot. Fields may be added.
@@ -108,7 +109,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
 	saved.Interrupted = c.continuity != continuous
-	return &Snapshot{saved: saved, status: document.Child(c.root, "status")}
+	return &Snapshot{saved: saved, status: document.Child(c.root, "status"), group: c.group}
 }
 
 // Changes returns a number that grows whenever the result of [Core.Snapshot] may have changed.
@@ -120,7 +121,7 @@ func (s *Snapshot) Encode() []byte {
 	if s.status != nil {
 		saved.Status.XML = document.Compact(s.status)
 	}
-	return encode(&saved)
+	return frame(&saved)
 }
 
 // StackStopping reports whether this node's controller has left the cluster or is leaving.
