@@ -37,12 +37,17 @@ func writeFile(path, text string) error {
 }
 
 // parse reads configuration objects from r. The input is XML if xml is true, and the crm language
-// otherwise.
+// otherwise. A masked secret gets its current value.
 func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
+	read := sh.session.conf.ReadText
 	if xml {
-		return config.ReadXML(r)
+		read = config.ReadXML
 	}
-	return sh.session.conf.ReadText(r)
+	list, err := read(r)
+	if err != nil {
+		return nil, err
+	}
+	return list, sh.session.conf.Unmask(list)
 }
 
 func load(ctx context.Context, sh *shell, args []string) error {

@@ -115,8 +115,12 @@ func (c *Config) Set(path, value string) error {
 	return nil
 }
 
-// statePair changes the value of an nvpair, and notes if another set overrides it.
+// statePair changes the value of an nvpair, and notes if another set overrides it. A mask keeps the current value.
 func (c *Config) statePair(nv *etree.Element, value string) {
+	if value == grammar.Mask {
+		c.note("%s keeps its current value", document.Get(nv, "name"))
+		return
+	}
 	c.stateAttr(nv, "value", value)
 	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
 }

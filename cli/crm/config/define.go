@@ -22,6 +22,9 @@ func (c *Config) Define(list []string) error {
 	if err != nil {
 		return err
 	}
+	if err := c.Unmask([]grammar.Object{o}); err != nil {
+		return err
+	}
 	typed := slices.Collect(document.Children(o.Element, "nvpair")) // only an option set has such children
 	if err := c.state(o, c.create); err != nil {
 		return err

@@ -146,7 +146,7 @@ func (w *writer) pair(nv *etree.Element) string {
 		return id + name
 	}
 	if w.hide != nil && w.hide(name) {
-		value = maskedValue
+		value = Mask
 	}
 	return id + name + "=" + words.Quote(value)
 }

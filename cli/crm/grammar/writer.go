@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// maskedValue is shown in place of a sensitive value.
-const maskedValue = "******"
+// Mask is shown in place of a sensitive value.
+const Mask = "******"
 
 // A Style controls how objects are formatted.
 type Style struct {
@@ -221,7 +221,7 @@ func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
 	for x := range document.All(e, "") {
 		x.Attr = slices.DeleteFunc(x.Attr, func(a etree.Attr) bool { return a.Key != "type" && isDefault(x, a) })
 		if x.Tag == "nvpair" && hide != nil && hide(document.Get(x, "name")) && document.Get(x, "value") != "" {
-			document.Set(x, "value", maskedValue)
+			document.Set(x, "value", Mask)
 		}
 	}
 	return e

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package crm
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func (d *fixture) load(method, text string) {
+	file := filepath.Join(d.t.TempDir(), "backup")
+	d.must(writeFile(file, text))
+	d.configure("load " + method + " " + file)
+}
+
+const withSecrets = `node alpha attributes password=n
+primitive a ocf:test:svc params rule #uname eq alpha password=one params rule #uname eq beta password=two
+primitive b ocf:test:svc params port=1 password=three params port=2 password=four op monitor interval=5 password=five
+primitive c ocf:test:svc params password=six
+xml <group id="g" description="x&#10;y"><member id="c"/></group>
+rsc_defaults password=seven
+alert mail /bin/true attributes password=eight to { root attributes password=nine }
+`
+
+func TestLoadingTheOutputOfShowKeepsSecrets(t *testing.T) {
+	for _, format := range []string{"", "xml "} {
+		for _, method := range []string{"update", "push", "replace"} {
+			d := running(t, withSecrets)
+			d.sh.force = true
+			want := d.stored()
+			d.configure("show " + format)
+			d.load(format+method, d.out.String())
+			if got := d.stored(); d.sh.failed || got != want {
+				t.Errorf("load %s%s gave\n%s%s", format, method, got, &d.out)
+			}
+		}
+	}
+}
+
+func TestMaskStandsOnlyForTheSameSetting(t *testing.T) {
+	const a, b = "primitive a ocf:test:svc ", "primitive b ocf:test:svc "
+	for _, c := range []struct{ file, command, want string }{ // the input is refused if want is ""
+		{file: a + "params rule #uname eq beta password=****** port=9", want: "eq beta password=two port=9"},
+		{file: a + "params rule #uname eq gamma password=******"},
+		{file: a + "meta password=******"},
+		{file: b + "params port=2 password=******"},
+		{file: b + "params port=2 password=****** params port=1 password=******"},
+		{file: "primitive new ocf:test:svc password=******"},
+		{command: "primitive new ocf:test:svc password=******"},
+		{command: "rsc_defaults password=****** priority=1", want: "password=seven priority=1"},
+		{command: "set c.password ******", want: "password=six"},
+		{command: "filter 'sed s/six/******/'", want: "password=six"},
+	} {
+		d := running(t, withSecrets)
+		d.sh.force = true
+		if c.file != "" {
+			d.load("update", c.file)
+		} else {
+			d.configure(c.command)
+		}
+		if got := d.stored(); d.sh.failed != (c.want == "") || !strings.Contains(got, c.want) || strings.Contains(got, "***") {
+			t.Errorf("%+v gave\n%s%s", c, got, &d.out)
+		}
+	}
+}
