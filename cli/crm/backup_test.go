@@ -65,3 +65,27 @@ func TestMaskStandsOnlyForTheSameSetting(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadAppliesTheOrderOfOptionSets(t *testing.T) {
+	const x, y, z = "rsc_defaults x: priority=1\n", "rsc_defaults y: priority=2\n", "rsc_defaults z: priority=3\n"
+	for _, c := range []struct{ method, file, want, says string }{
+		{"update", z + y + x, z + y + x, "changed: z x"},
+		{"push", z + y + x, z + y + x, "changed: z x"},
+		{"replace", z + y + x, z + y + x, " z x"},
+		{"push", z + x, z + x, "changed:"},
+		{"update", y + x, y + x + z, "changed: y x"},
+		{"update", z + x, x + y + z, "keep their order"},
+		{"update", z + x + y + z, x + y + z, "nothing to change"},
+	} {
+		d := running(t, x+y+z)
+		d.load(c.method, c.file+"property stonith-enabled=false\n")
+		if got := d.stored(); !strings.Contains(got, c.want) || !strings.Contains(d.out.String(), c.says) {
+			t.Errorf("%+v gave\n%s%s", c, got, &d.out)
+		}
+	}
+	d := running(t, x+y+z)
+	d.configure("filter tac type:rsc_defaults")
+	if got := d.stored(); !strings.Contains(got, z+y+x) {
+		t.Errorf("the edit gave\n%s", got)
+	}
+}

@@ -83,10 +83,10 @@ func (c *Config) ChangedIDs() []string {
 }
 
 func (c *Config) changedObjects() []grammar.Object {
-	before := View(c.base)
+	before, moved := View(c.base), c.movedOptionSets()
 	var out []grammar.Object
 	for _, o := range c.Objects() {
-		if old, ok := before.findCounterpart(o); !ok ||
+		if old, ok := before.findCounterpart(o); !ok || slices.Contains(moved, o.Element) ||
 			!document.Equal(withMemberPlaceholders(old.Element), withMemberPlaceholders(o.Element)) {
 			out = append(out, o)
 		}

@@ -53,7 +53,7 @@ func (c *Config) Seen() *etree.Element { return cmp.Or(c.seen, c.base) }
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
 
 // Changed reports whether the configuration differs from what was read. The order of the objects
-// within a section is ignored.
+// within a section is ignored, except for option sets.
 func (c *Config) Changed() bool {
 	before, now := document.Child(c.base, "configuration"), c.configuration()
 	if document.Equal(c.base, c.root) {
@@ -77,7 +77,7 @@ func (c *Config) Changed() bool {
 			}
 		}
 	}
-	return false
+	return len(c.movedOptionSets()) > 0
 }
 
 // Context returns the facts about the configuration that package grammar needs to parse and format

@@ -74,7 +74,11 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 // nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
 func (c *Config) Update(list []grammar.Object) error {
 	update := func(o grammar.Object) error { return c.applyOne(o, true) }
-	return c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) })
+	if err := c.apply(c.flatten(list, false), func(o grammar.Object) error { return c.state(o, update) }); err != nil {
+		return err
+	}
+	c.orderOptionSets(list)
+	return nil
 }
 
 // apply calls add for each object of a flat list, members first. If that fails, the configuration is unchanged.
@@ -253,6 +257,7 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 		c.invalidate()
 		return err
 	}
+	c.orderOptionSets(list)
 	return nil
 }
 
@@ -312,6 +317,7 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 	for _, o := range old {
 		replaceable[identity(o)] = true
 	}
+	shown := maps.Clone(replaceable)
 	err := c.apply(list, func(o grammar.Object) error {
 		if !replaceable[identity(o)] && !c.has(o) {
 			return c.create(o)
@@ -327,6 +333,7 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 		c.invalidate()
 		return err
 	}
+	c.orderOptionSets(slices.DeleteFunc(list, func(o grammar.Object) bool { return !shown[identity(o)] }))
 	return nil
 }
 

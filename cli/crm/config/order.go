@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/crm/grammar"
+)
+
+// optionSections lists the sections in which the order of the objects decides their precedence.
+var optionSections = []string{"crm_config", "rsc_defaults", "op_defaults"}
+
+// orderOptionSets gives the listed option sets the order that they have in the list.
+func (c *Config) orderOptionSets(list []grammar.Object) {
+	for _, name := range optionSections {
+		section := c.section(name, false)
+		var wanted []*etree.Element
+		for _, o := range list {
+			if now, ok := c.findCounterpart(o); ok && now.Element.Parent() == section {
+				wanted = append(wanted, now.Element)
+			}
+		}
+		c.reorder(section, wanted)
+	}
+}
+
+// reorder puts some of a section's sets in the wanted order. It does nothing if that order is ambiguous, or would change
+// their precedence over another set.
+func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
+	all := section.ChildElements()
+	present := slices.DeleteFunc(slices.Clone(all), func(e *etree.Element) bool { return !slices.Contains(wanted, e) })
+	if len(present) != len(wanted) || slices.Equal(present, wanted) {
+		return
+	}
+	if first := slices.Index(all, present[0]); !slices.Equal(all[first:first+len(present)], present) {
+		c.note("the sets in %s keep their order, because the input omits a set that lies between them", section.Tag)
+		return
+	}
+	for i, e := range present {
+		section.Child[e.Index()] = wanted[i]
+	}
+	section.ReindexChildren()
+}
+
+// movedOptionSets returns the option sets whose position has changed among those that the base has too.
+func (c *Config) movedOptionSets() []*etree.Element {
+	common := func(section, other *etree.Element) []*etree.Element {
+		return slices.DeleteFunc(section.ChildElements(), func(e *etree.Element) bool {
+			return document.ChildWith(other, e.Tag, "id", document.ID(e)) == nil
+		})
+	}
+	var moved []*etree.Element
+	for _, name := range optionSections {
+		old, now := View(c.base).section(name, false), c.section(name, false)
+		was := common(old, now)
+		for i, e := range common(now, old) {
+			if i >= len(was) || document.ID(was[i]) != document.ID(e) {
+				moved = append(moved, e)
+			}
+		}
+	}
+	return moved
+}
