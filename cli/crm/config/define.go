@@ -209,14 +209,11 @@ func (c *Config) mergeNode(o grammar.Object) error {
 func (c *Config) mergeSets(node, typed *etree.Element) {
 	used := map[*etree.Element]bool{}
 	for _, set := range typed.ChildElements() {
-		like := matchingSets(node, set)
+		like := slices.DeleteFunc(matchingSets(node, set), func(have *etree.Element) bool { return used[have] })
 		if len(like) == 0 {
 			node.AddChild(set)
 			used[set] = true
 			continue
-		}
-		for len(like) > 1 && used[like[0]] {
-			like = like[1:]
 		}
 		used[like[0]] = true
 		if document.Get(set, "id-ref") != "" {
@@ -269,13 +266,15 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	}
 	document.Set(from, "id", document.ID(into))
 	c.assignIDs(from, nil)
+	merged := map[*etree.Element]bool{}
 	for _, x := range from.ChildElements() {
 		have := document.Child(into, "rule")
 		if ref := document.Get(x, "id-ref"); x.Tag == "nvpair" && document.Get(x, "name") == "" {
 			have = findNamelessReference(into, ref)
 		} else if x.Tag != "rule" {
-			have = document.ChildWith(into, x.Tag, "name", document.Get(x, "name"))
+			have = nextNamed(into, x, merged)
 		}
+		merged[have], merged[x] = true, true
 		switch value, valued := document.Lookup(x, "value"); {
 		case have == nil:
 			into.AddChild(x)
@@ -286,6 +285,18 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 			into.RemoveChild(have)
 		}
 	}
+}
+
+// nextNamed returns the child of a set into which x is merged, or nil. If several children have the name of x, each is
+// used in turn, so that loading a saved definition changes nothing.
+func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Element {
+	name := document.Get(x, "name")
+	for have := range document.Children(set, x.Tag) {
+		if document.Get(have, "name") == name && !merged[have] {
+			return have
+		}
+	}
+	return document.ChildWith(set, x.Tag, "name", name)
 }
 
 // findNamelessReference returns the nvpair of a set that refers to the given ID without renaming it, or nil.

@@ -40,7 +40,7 @@ func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 			continue
 		}
 		for i, text := range cmd.Comments {
-			o.Element.InsertChildAt(i, etree.NewComment(text))
+			o.Element.InsertChildAt(i, newComment(text))
 		}
 		if name := document.Get(o.Element, "uname"); name != "" && !slices.Contains(ctx.Nodes, name) {
 			ctx.Nodes = append(ctx.Nodes, name) // so that a fencing topology later in the text includes this node
@@ -48,6 +48,17 @@ func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 		out = append(out, o)
 	}
 	return out, errors.Join(wrong...)
+}
+
+// newComment turns a comment line into an XML comment, which must neither contain "--" nor end with "-".
+func newComment(text string) *etree.Comment {
+	for strings.Contains(text, "--") {
+		text = strings.ReplaceAll(text, "--", "- -")
+	}
+	if strings.HasSuffix(text, "-") {
+		text += " "
+	}
+	return etree.NewComment(text)
 }
 
 // ReadXML reads the objects of a document.

@@ -8,7 +8,9 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
 )
 
 // Name assigns IDs to the descendants of e that lack one. If old is not nil, it is the previous
@@ -62,6 +64,9 @@ func (n *namer) name(e, was *etree.Element, base string) {
 		id = document.ID(was)
 	}
 	if id == "" || n.isTaken(id) {
+		if !schema.NCName(base) { // for example, the attribute is #health-disk, or the node's name begins with a digit
+			base = attrs.SanitizeID(base)
+		}
 		id = base
 		for i := 0; n.isTaken(id); i++ {
 			id = base + "-" + itoa(i)

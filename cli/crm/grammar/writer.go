@@ -109,13 +109,21 @@ func (w *writer) writeObject(o Object) bool {
 func (w *writer) canRoundTrip(o Object) bool {
 	text := strings.Join(w.clauses, " ")
 	list, err := words.Split(text)
-	if err != nil || strings.Contains(text, "\n") { // a line break ends a command, even inside quotes
+	if err != nil || slices.ContainsFunc(w.clauses, isMisreadAsLine) {
 		return false
 	}
 	ctx := *w.ctx
 	ctx.Provider = nil // parse with the default provider, heartbeat, which is the only one that the text omits
 	again, err := Parse(&ctx, list)
 	return err == nil && Alike(o.Element, again.Element)
+}
+
+// isMisreadAsLine reports whether [words.Commands] would alter a clause that is on a line of its own. It ends a command at
+// a line break, even inside quotes, trims each line, and skips lines that look like comments.
+func isMisreadAsLine(clause string) bool {
+	trimmed := strings.TrimSpace(clause)
+	return strings.Contains(clause, "\n") || trimmed != strings.Trim(clause, " ") ||
+		strings.HasPrefix(trimmed, "#") || strings.HasSuffix(trimmed, `\`)
 }
 
 // defaults lists the default attribute values for each element, as alternating names and values.
@@ -200,6 +208,7 @@ func rulesFirstKey(e *etree.Element) int {
 // rawText formats an object as an xml command.
 func rawText(e *etree.Element, style Style) string {
 	shown := Shown(e, style.Hide)
+	joinCommentLines(shown)
 	// Wrap an op_defaults set in its section element. Without the wrapper, the parser would read the
 	// meta_attributes element back as rsc_defaults.
 	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
@@ -212,6 +221,18 @@ func rawText(e *etree.Element, style Style) string {
 	}
 	text := strings.TrimRight(string(document.Format(shown)), "\n")
 	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
+}
+
+// joinCommentLines puts each comment in a tree on one line. A comment has no escape for a line break, which could end the
+// command or make the rest of the comment count as a comment of the crm language.
+func joinCommentLines(root *etree.Element) {
+	for e := range document.All(root, "") {
+		for _, child := range e.Child {
+			if c, ok := child.(*etree.Comment); ok {
+				c.Data = strings.ReplaceAll(c.Data, "\n", " ")
+			}
+		}
+	}
 }
 
 // Shown returns a copy of an element for display. Sensitive values are hidden, and attributes that
