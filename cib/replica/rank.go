@@ -11,7 +11,6 @@ import (
 
 	"github.com/beevik/etree"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
 )
@@ -67,16 +66,7 @@ func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
 	otherWasWritten := other.Configured && other.Record.Term != (term{}) && other.Record.lastWriteTerm() != (term{})
 	return neverHadQuorum && otherWasWritten && s.Record.ID != other.Record.ID &&
-		compareEpochs(s.inherited(), other.Record.Inherited) <= 0 && s.Record.AdminEpoch <= other.Version.AdminEpoch
-}
-
-// inherited returns the version at which the document was taken over from an older release or another program. The
-// first synchronization with terms records that version. Until then, it is the present version.
-func (s *statement) inherited() cib.Version {
-	if s.Record.precedesTerms() && s.Record.Inherited == (cib.Version{}) {
-		return s.Version
-	}
-	return s.Record.Inherited
+		compareEpochs(s.Record.inherited(s.Version), other.Record.Inherited) <= 0 && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
 // succeedsOlderRelease reports whether the document of member m must win a merge against the document
@@ -294,9 +284,8 @@ func (s statements) restrictTo(members []messaging.MemberID) statements {
 // mergedRecord returns the replication record that the group uses after the
 // synchronization. The record's Voter field is not set.
 func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record {
-	chosen := s[ch.config]
-	merged := chosen.Record
-	merged.Inherited = chosen.inherited()
+	merged := s[ch.config].Record
+	merged.Inherited = merged.inherited(s[ch.config].Version)
 	merged.Voter, merged.Revoked = false, s.endedGrants(members)
 	for _, m := range members {
 		other := s[m].Record

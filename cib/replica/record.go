@@ -70,7 +70,7 @@ type record struct {
 	// ID is the identity of the document. It is empty if an older release wrote the document last.
 	ID string `codec:"id,omitempty" json:"id"`
 	// Inherited is the version that the document had when it was taken over from an older release or another
-	// program. It is zero for a document that was created from nothing. See [statement.inherited].
+	// program. It is zero for a document that was created from nothing. See [record.inherited].
 	Inherited cib.Version `codec:"in" json:"inherited,omitzero"`
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
@@ -163,6 +163,15 @@ func (m Mark) Doubted() Mark {
 // established an election [term] with it since.
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
+}
+
+// inherited returns the version at which the document was taken over from an older release or another program. That is
+// the present version if none has been recorded yet, or if a group with an older release has since cleared the record.
+func (r *record) inherited(present cib.Version) cib.Version {
+	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
+		return present
+	}
+	return r.Inherited
 }
 
 // supersedes reports whether r proves that the latest [term] in the other record has ended. Both records must belong

@@ -52,6 +52,9 @@ func Start(cfg Config) *Core {
 	document.Unset(root, "dc-uuid")
 	document.Set(root, "have-quorum", "0")
 
+	// The inherited version needs no disk write of its own. It can be derived again until the document changes.
+	rec.Inherited = rec.inherited(operation.VersionOf(root))
+
 	c := New(root)
 	c.record, c.mark = rec, rec.mark()
 	c.seed, c.watchesRing = shortHash(cfg.Seed), true
