@@ -151,6 +151,9 @@ func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs
 			return err
 		}
 		rule := document.Add(loc, "rule", "id", ids.rule, "score", score, "boolean-op", "and")
+		if k.o.promoted { // The scheduler ignores the role of a constraint that has a rule.
+			document.Set(rule, "role", role)
+		}
 		document.Add(rule, "expression", "id", ids.node, "attribute", "#uname", "operation", "eq", "value", n.Name, "type", "string")
 		document.Add(rule, "date_expression", "id", ids.end, "operation", "lt", "end", end)
 	}

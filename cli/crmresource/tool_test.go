@@ -177,3 +177,13 @@ func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
 		t.Errorf("port is %q", got)
 	}
 }
+
+// Without a role in its rule, the ban would stop the instance instead of demoting it.
+func TestTemporaryBanOfPromotedRoleNamesTheRoleInItsRule(t *testing.T) {
+	b := newRunningFixture(t)
+	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")
+	loc := document.ByID(b.root(), "rsc_location", "cli-ban-stores-on-beta")
+	if document.Get(document.Child(loc, "rule"), "role") != "Promoted" {
+		t.Errorf("the constraint is %s", document.Compact(loc))
+	}
+}
