@@ -24,7 +24,7 @@ func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
 	}
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.is-managed=false\n"+service)
 	w.checkAbsent(t, "stonith-far")
-	w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n1")
+	w.checkAbsent(t, "p_start_0@n1") // Another cluster manager may have left p running there.
 }
 
 func TestNothingStartsOnUnseenRemoteNodeInMaintenanceOrStandby(t *testing.T) {

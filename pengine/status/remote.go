@@ -115,14 +115,15 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil && c.IsRunByQuorate()
 }
 
-// IsUnknownInMaintenance reports whether n is a remote node whose history was lost, and which is in maintenance or has
+// IsUnknownInMaintenance reports whether n is a remote node that has no history, and which is in maintenance or has
 // an unmanaged connection. Such a node is not fenced, just as it would not be if its history were intact. It stays
 // unclean, and the scheduler blocks the resources that may be running there.
 func (c *Cluster) IsUnknownInMaintenance(n *Node) bool {
 	if !n.IsRemote() || !n.Unclean {
 		return false
 	}
-	return (n.Maintenance || n.Connection != nil && !n.Connection.Any(Managed|Blocked)) && n.HistoryLost(c)
+	isUnknown := n.HistoryLost(c) || c.wasNeverUsed(n) && c.IsRunByQuorate()
+	return isUnknown && (n.Maintenance || n.Connection != nil && !n.Connection.Any(Managed|Blocked))
 }
 
 // IsRecordedStopped reports whether a node's history shows that a primitive is not running there.

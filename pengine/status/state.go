@@ -68,14 +68,15 @@ func (c *Cluster) unpackStatus() {
 }
 
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
-// Such a node is exempt from startup fencing, even if its connection is disabled, banned or unmanaged.
+// Such a node is exempt from startup fencing, even if its connection is disabled or banned.
 //
-// Pacemaker has no such exemption, so a CIB from Pacemaker needs a failed attempt to connect.
+// An unmanaged connection does not qualify, because the cluster would not have emptied the node before it lost its
+// records of that node. Pacemaker has no such exemption, so a CIB from Pacemaker needs a failed attempt to connect.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false
 	}
-	return n.Connection.Is(ConnectFailed) || c.IsRunByQuorate()
+	return n.Connection.Is(ConnectFailed) || n.Connection.Is(Managed) && c.IsRunByQuorate()
 }
 
 // Ticket returns the ticket with the given ID. If there is none, it creates one that is not
