@@ -61,7 +61,8 @@ type Cluster struct {
 	noReconnect             []string // see Settings.NoReconnect
 	pendingMigrations       []pendingMigration
 	failedMigrations        []*Resource // the resources that a failed migrate_to may have left on its target
-	runByQuorate            *bool       // caches the result of IsRunByQuorate
+	arrivals                []arrival
+	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource
 	histories               map[string]map[string]*etree.Element // lrm_resource by node name and resource ID
 	digests                 map[digestKey]*Digest

@@ -350,6 +350,10 @@ func (h *entry) leaveSource() {
 		return
 	}
 	r.DanglingMigrations = append([]*Node{n}, r.DanglingMigrations...)
+	if h.isRecordedByQuorate() {
+		target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
+		h.c.arrivals = append(h.c.arrivals, arrival{r: r, source: n, target: target})
+	}
 }
 
 // isLatest reports whether the resource's history on the node has no newer entry of any kind.

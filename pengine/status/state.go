@@ -64,6 +64,7 @@ func (c *Cluster) unpackStatus() {
 	}
 	c.stopOnMigrationTargets()
 	c.recoverFailedMigrations()
+	c.assignSourceStops()
 	c.fenceUnprobedTargets()
 }
 

@@ -31,13 +31,15 @@ func TestInterruptedMigrationIsCompleted(t *testing.T) {
 				t.Run(kind+"/"+name+"/"+to, func(t *testing.T) {
 					v := v
 					v.text += "\nmove resource=vm to=node3\n" + step + "\nmove resource=vm after=1s to=" + to
-					trace, failure := v.play(t, 0)
-					if failure != nil {
-						t.Error(failure)
-					}
 					want := "node2 migrate_to, node3 migrate_from, node2 stop, node3 migrate_to, " + to + " migrate_from, node3 stop"
-					if got := actionsAfterMove(trace); got != want {
-						t.Errorf("the agents ran\n%s, want\n%s", got, want)
+					for _, timing := range []int{0, 2, 5, 6} { // The timing decides the order of the nodes in the status section.
+						trace, failure := v.play(t, timing)
+						if failure != nil {
+							t.Errorf("timing %d: %v", timing, failure)
+						}
+						if got := actionsAfterMove(trace); got != want {
+							t.Errorf("timing %d: the agents ran\n%s, want\n%s", timing, got, want)
+						}
 					}
 				})
 			}
