@@ -50,6 +50,7 @@ const (
 type daemons struct {
 	outages    map[step.Daemon]*outage.Tracker
 	ticking    bool          // timerDaemons is set
+	checkedAt  time.Duration // when the daemons were last checked
 	reported   string        // the daemons that were last logged as unusable
 	unfitUntil time.Duration // until when this node avoids the DC role
 	handOverAt time.Duration // when this node may next try to hand over the DC role
@@ -85,6 +86,13 @@ func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) 
 		}
 	}
 	return strings.Join(names, " ")
+}
+
+// failingNames returns the names of the given daemons that have been unusable for withdrawAfter, except those that
+// have returned and have not failed since the last check.
+func (d *daemons) failingNames(now time.Duration, among ...step.Daemon) string {
+	isRepaired := func(name step.Daemon) bool { return !d.outages[name].IsFailing(d.checkedAt) }
+	return d.unusableNames(now, withdrawAfter, slices.DeleteFunc(slices.Clone(among), isRepaired)...)
 }
 
 // observeDaemons records what an event says about the local daemons.
@@ -182,25 +190,33 @@ func (c *Core) checkDaemons() {
 		}
 		c.handOver()
 	}
-	vital := d.unusableNames(v.Now.Mono, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon)
-	if vital == "" {
+	c.escalateLongOutages()
+	d.checkedAt = v.Now.Mono
+	c.setDaemonTimer()
+}
+
+// escalateLongOutages takes the steps that cannot be undone. An outage lasts until its daemon has stayed up for a
+// while, and the node may be given resources meanwhile. These steps therefore begin only while a daemon still fails.
+func (c *Core) escalateLongOutages() {
+	now, d := c.view.Now.Mono, c.daemons
+	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
 		d.dropOutAt = 0
 		c.node.EndWithdrawal()
 	}
-	switch {
+	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		if c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(v.Now.Mono) < reportAfter) {
+		if c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(now) < reportAfter) {
 			c.requestOwnFencing(vital)
 		}
-	case c.dc != nil && d.unusableNames(v.Now.Mono, withdrawAfter, step.Daemons()...) != "":
+	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
+		c.dc != nil && vital != "":
 		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
 		c.node.ShutDownWithoutDC()
 	}
 	// A node that has asked to be fenced is about to exit anyway.
-	if d.dropOutAt == 0 && d.unusableNames(v.Now.Mono, withdrawAfter, step.ExecutorDaemon) != "" {
+	if d.dropOutAt == 0 && d.failingNames(now, step.ExecutorDaemon) != "" {
 		c.node.GiveUpShutdown()
 	}
-	c.setDaemonTimer()
 }
 
 // requestOwnFencing asks the DC to fence this node because a local daemon is unusable. In case the DC cannot fence the

@@ -23,6 +23,7 @@ func (d *Controller) OnOutage(n *peer.Node, o *wire.Outage) {
 	if slices.Contains(strings.Fields(o.Daemons), string(step.ExecutorDaemon)) && !d.hasUsableNode() {
 		d.transitions.noteProgress(n.Name)
 	}
+	d.transitions.releaseSelfIfStalled()
 	if d.Stale || d.Seen.Attr(n.UUID(), crmd.AttrUnusableDaemons) == o.Daemons {
 		return
 	}

@@ -185,16 +185,41 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	if !r.leaves {
 		t.scheduleFollowUp(r)
 	}
-	if r.leaves && !t.pending {
-		t.Log(step.Info, "the transition is complete; the DC now shuts itself down")
-		t.released = true
-		t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
+	if r.leaves && (!t.pending || slices.ContainsFunc(t.Peers.All(), t.cannotAct)) {
+		t.releaseSelf()
 		return
 	}
 	if !t.pending && t.computing == 0 {
 		t.Input(fsa.InTESuccess, "the transition is done")
 		t.setRecheckTimer()
 	}
+}
+
+// releaseSelf lets this node shut down. A transition must have reached the node's shutdown action.
+func (t *transitions) releaseSelf() {
+	t.Log(step.Info, "nothing is left to do on this node; the DC now shuts itself down")
+	t.released = true
+	t.Send(&wire.Message{Shutdown: &wire.Shutdown{To: t.Cfg.Self}})
+}
+
+// cannotAct reports whether another member cannot complete actions, because its executor or CIB daemon is unusable. In
+// maintenance, that can last indefinitely, so a DC that is shutting down leaves those actions to the next DC.
+func (t *transitions) cannotAct(n *peer.Node) bool {
+	return n != nil && n.ID != t.Cfg.Self && n.Online() && t.Record(n).VitalOutage
+}
+
+// releaseSelfIfStalled lets this node shut down if it waits only for actions on members that cannot act.
+func (t *transitions) releaseSelfIfStalled() {
+	r := t.run
+	if r == nil || !r.leaves || t.released || len(r.flights) == 0 {
+		return
+	}
+	for _, f := range r.flights { // any order
+		if f.action.Operation == "stonith" || !t.cannotAct(nodeOf(t.Cluster, f.action)) {
+			return
+		}
+	}
+	t.releaseSelf()
 }
 
 // failActionsOn fails all unfinished actions of a node that is gone, except its fencing. A

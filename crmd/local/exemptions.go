@@ -4,7 +4,6 @@
 package local
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -40,7 +39,14 @@ func (l *Node) findExemptions() {
 	}
 	held := l.HeldResources()
 	unmanaged := l.findUnmanaged(c, l.uuid, l.name, held)
-	maps.Copy(unmanaged, l.unmanagedAtDC)
+	if m := l.management; m != nil {
+		for _, id := range m.Managed {
+			unmanaged[id] = false
+		}
+		for _, id := range m.Unmanaged {
+			unmanaged[id] = true
+		}
+	}
 	for _, r := range held {
 		switch conf := findConfigured(c, r.ID); {
 		case unmanaged[r.ID]:
@@ -65,8 +71,7 @@ func (l *Node) HeldResources() []wire.HeldResource {
 
 // findUnmanaged returns the set of a node's resources that the scheduler would leave alone, including deleted ones.
 func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.HeldResource) map[string]bool {
-	node := c.FindNode(name)
-	maintenance := value.True(l.Seen.Attr(uuid, "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
+	maintenance := l.hasMaintenanceAttr(c, uuid, name)
 	unmanaged := map[string]bool{}
 	host := selfstop.Node{UUID: uuid, Name: name}
 	hasOrphans := false
@@ -84,6 +89,11 @@ func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.H
 		}
 	}
 	return unmanaged
+}
+
+func (l *Node) hasMaintenanceAttr(c *status.Cluster, uuid, name string) bool {
+	node := c.FindNode(name)
+	return value.True(l.Seen.Attr(uuid, "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
 }
 
 // findConfigured returns the configured resource of which id is an instance, or nil.

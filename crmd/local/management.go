@@ -16,15 +16,12 @@ import (
 // ReportManagement tells node n which of the resources that it holds are managed. Call it only on the DC, and only if
 // the DC's own CIB is current.
 func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
-	if len(held) == 0 {
-		return
-	}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
 		return
 	}
 	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
-	m := &wire.Management{To: n.Member}
+	m := &wire.Management{To: n.Member, Maintenance: l.isInMaintenance(c, n.UUID(), n.Name), Fencing: l.Options.Bool("stonith-enabled")}
 	for _, r := range held {
 		if unmanaged[r.ID] {
 			m.Unmanaged = append(m.Unmanaged, r.ID)
@@ -37,17 +34,24 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
 
 // OnManagement records the DC's report of which of this node's resources are managed.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
-	if from != l.DC || m.To != l.Member {
-		return
-	}
-	l.unmanagedAtDC = map[string]bool{}
-	for _, id := range m.Managed {
-		l.unmanagedAtDC[id] = false
-	}
-	for _, id := range m.Unmanaged {
-		l.unmanagedAtDC[id] = true
+	if from == l.DC && m.To == l.Member {
+		l.management = m
 	}
 }
 
 // ForgetManagement discards the DC's report. Call it when this node can read the CIB again.
-func (l *Node) ForgetManagement() { l.unmanagedAtDC = nil }
+func (l *Node) ForgetManagement() { l.management = nil }
+
+// withdrawalSettings returns whether this node is in maintenance and whether fencing is enabled.
+func (l *Node) withdrawalSettings() (maintenance, fencing bool) {
+	if m := l.management; m != nil {
+		return m.Maintenance, m.Fencing
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	return err == nil && l.isInMaintenance(c, l.uuid, l.name), l.Options.Bool("stonith-enabled")
+}
+
+// isInMaintenance reports whether the whole cluster or the given node is in maintenance.
+func (l *Node) isInMaintenance(c *status.Cluster, uuid, name string) bool {
+	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 )
@@ -54,7 +55,7 @@ type Node struct {
 	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
-	unmanagedAtDC           map[string]bool      // whether each resource is unmanaged, if the DC has reported it
+	management              *wire.Management     // the DC's latest report during an outage of the CIB daemon, or nil
 	fenced                  bool                 // this node has heard of its own fencing, and stops everything
 }
 

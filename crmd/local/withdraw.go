@@ -22,14 +22,18 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // executor works. Call Withdraw repeatedly for as long as the outage lasts.
 //
 // A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
-// If fencing is disabled, the node first stops its resources if possible (ADR 27). A node whose resources are all
-// unmanaged stays in the cluster, because no other node would recover them.
+// If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
+// whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
-	if !l.mayHoldResources() {
+	maintenance, fencing := l.withdrawalSettings()
+	// After a stop that the CIB lacks, the other nodes must fence this node. A clean exit would disarm the watchdog that
+	// they need for that.
+	needsReset := fencing && l.watchdog.armed > 0 && l.Runs(l.uuid)
+	if !l.mayHoldResources() && !needsReset {
 		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
 		return false
@@ -38,8 +42,8 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
 	case onlyUnmanaged && l.withdrawing:
 		l.DropOut(daemons) // The node has stopped its managed resources, and others must recover them.
-	case onlyUnmanaged:
-	case l.Options.Bool("stonith-enabled"):
+	case onlyUnmanaged, maintenance:
+	case fencing:
 		return true
 	case !canStop:
 		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start them although they may still run here",

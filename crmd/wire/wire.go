@@ -90,6 +90,8 @@ type HeldResource struct {
 type Management struct {
 	To                 messaging.MemberID
 	Managed, Unmanaged []string
+	Maintenance        bool // the cluster or the node is in maintenance
+	Fencing            bool // the value of stonith-enabled
 }
 
 // A Vote describes the sender as a candidate in one round of the election.

@@ -26,6 +26,7 @@ type Tracker struct {
 	signs   Sign
 	started bool          // there has been an outage
 	first   time.Duration // when the latest outage began
+	failed  time.Duration // when the daemon last went down
 	last    time.Duration // when the daemon last came back
 }
 
@@ -34,6 +35,9 @@ func (t *Tracker) Down(now time.Duration, s Sign) {
 	if !t.Ongoing(now) {
 		t.started = true
 		t.first = now
+	}
+	if !t.IsDown() {
+		t.failed = now
 	}
 	t.signs |= s
 }
@@ -54,6 +58,12 @@ func (t *Tracker) Failed(now time.Duration) {
 
 // IsDown reports whether the daemon is down right now.
 func (t *Tracker) IsDown() bool { return t.signs != 0 }
+
+// IsFailing reports whether the daemon is down, or has gone down again since the given time. The result is false for a
+// daemon that has returned and stayed up, even if its outage has not ended yet.
+func (t *Tracker) IsFailing(since time.Duration) bool {
+	return t.IsDown() || t.started && t.failed >= since
+}
 
 // Ongoing reports whether the daemon is down or has not been up for [Stable] yet.
 func (t *Tracker) Ongoing(now time.Duration) bool {

@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+)
+
+// reportReset returns the line of a trace in which a machine goes down, or "". The checkers accept the reset of any
+// node that has had a daemon outage, so these tests examine the trace.
+func reportReset(trace string) string {
+	for line := range strings.Lines(trace) {
+		if strings.Contains(line, "goes down") {
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
+}
+
+func (v variant) replacing(part, with string) variant {
+	v.text = strings.Replace(v.text, part, with, 1)
+	return v
+}
+
+func TestWatchdogSparesRepairedNodeThatRejoins(t *testing.T) {
+	v := variant{text: `cluster fencing=watchdog
+resource name=web prefer=node2
+kill node=node3 daemon=cibd for=60s
+move resource=web to=node3 after=25s`}
+	keepsGuarantees(t, v.replacing("60s", "30s"), v, reportReset)
+}
+
+// Node2 cannot record that maintenance mode has canceled its monitor.
+func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
+	const (
+		setup       = "cluster fencing=watchdog\nresource name=web prefer=node2\nresource name=db prefer=node1\n"
+		outage      = "kill node=node2 daemon=cibd for=30m\n"
+		maintenance = "maintenance for=40m"
+		shutdown    = "shutdown node=dc after=30s"
+	)
+	control := variant{text: setup + maintenance + "\n" + outage + shutdown}
+	faulty := variant{text: setup + outage + maintenance + " after=2s\n" + shutdown}
+	check := func(trace string) string {
+		if !strings.Contains(trace, "crmd exits: <nil>") {
+			return "the DC did not complete its shutdown"
+		}
+		return ""
+	}
+	t.Run("cibd", func(t *testing.T) {
+		keepsGuarantees(t, control, faulty, func(trace string) string { return check(trace) + reportReset(trace) })
+	})
+	t.Run("lrmd", func(t *testing.T) { // Without lrmd, nothing could feed a watchdog.
+		with := func(v variant) variant { return v.replacing("cibd", "lrmd").replacing("watchdog", "device") }
+		keepsGuarantees(t, with(control), with(faulty), check)
+	})
+}
+
+// The node is idle when it withdraws, but the CIB still shows the service there.
+func TestServiceRecoversIfNodeWithdrawsAfterUnrecordedStop(t *testing.T) {
+	for name, steps := range map[string]string{
+		"standby":  "kill node=node2 daemon=cibd for=5m\nstandby node=node2 after=2s",
+		"shutdown": "shutdown node=node2\nkill node=node2 daemon=cibd after=2s",
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: "cluster fencing=watchdog\nresource name=web prefer=node2 stop=5s\n" + steps}
+			keepsGuarantees(t, v.replacing("watchdog", "device"), v, nil)
+		})
+	}
+}
+
+func TestIdleNodeWithoutCIBIsNotResetInMaintenance(t *testing.T) {
+	v := variant{text: `cluster fencing=watchdog
+resource name=web prefer=node2 kind=vm
+maintenance for=6m
+kill node=node3 daemon=cibd for=5m`}
+	keepsGuarantees(t, v.without(" kind=vm"), v, reportReset)
+}
