@@ -205,7 +205,7 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 }
 
 // Ledger.Show must not modify the CIB, because the DC continues to use it.
-func TestLedgerLeavesCIBUnchanged(t *testing.T) {
+func TestReplanningLeavesCIBUnchanged(t *testing.T) {
 	for _, op := range []string{"a_monitor_0@node1", "a_start_0@node1", "a_monitor_10000@node1"} {
 		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
 		d.runUntil(op, nil)

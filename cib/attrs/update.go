@@ -89,7 +89,7 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		return Timer{}, nil // the attribute does not exist, so there is nothing to dampen
 	}
 	if !known && !up.Delete && !t.hasRoom() {
-		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
+		return Timer{}, fmt.Errorf("%w: cannot create %q, because %d attributes already exist; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
 		// Failing to store the dampening delay is an error only for a new attribute. An existing attribute is
@@ -160,7 +160,7 @@ func (t *Table) setDampening(name string, up Update) error {
 	case up.Dampen == 0:
 		delete(t.dampen, name)
 	case !kept && len(t.dampen) >= MaxDampen:
-		return fmt.Errorf("%w that are dampened: %q cannot be, there are %d already", ErrFull, name, MaxDampen)
+		return fmt.Errorf("%w: cannot dampen %q, because %d attributes are already dampened", ErrFull, name, MaxDampen)
 	default:
 		t.dampen[name] = up.Dampen
 	}

@@ -95,10 +95,10 @@ func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
 		{"bytes of a value", lim.Value, "exceeds 1048576 bytes", func(n int) cib.Request {
 			return create(`<a v="` + strings.Repeat("v", n) + `"/>`)
 		}},
-		{"bytes of a value that is written with escapes", lim.Value / 4, "has 1048580 bytes, the limit is 1048576", func(n int) cib.Request {
+		{"bytes of a value that is written with escapes", lim.Value / 4, "has 1048580 bytes, but the limit is 1048576", func(n int) cib.Request {
 			return create(`<a v="` + strings.Repeat(">", n) + `"/>`)
 		}},
-		{"bytes of a text that is written with escapes", lim.Value / 4, "has 1048580 bytes, the limit is 1048576", func(n int) cib.Request {
+		{"bytes of a text that is written with escapes", lim.Value / 4, "has 1048580 bytes, but the limit is 1048576", func(n int) cib.Request {
 			return create("<a>" + strings.Repeat(">", n) + "</a>")
 		}},
 		{"bytes of a name", lim.Name, "exceeds 256 bytes", func(n int) cib.Request {

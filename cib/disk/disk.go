@@ -108,16 +108,16 @@ func (s *Store) Load() (*etree.Element, []Note) {
 		notes = append(notes, Note{s.path(), "cib file is missing", err})
 	default:
 		aside := s.setAside()
-		notes = append(notes, Note{s.path(), "cib file is damaged and set aside as " + filepath.Base(aside), err})
+		notes = append(notes, Note{s.path(), "the CIB file is damaged and has been moved to " + filepath.Base(aside), err})
 	}
 	for _, o := range older {
 		f, err := read(filepath.Join(s.dir, o.name))
 		if err == nil {
-			return s.replay(f, false, append(notes, Note{o.name, "older cib file is used", nil}))
+			return s.replay(f, false, append(notes, Note{o.name, "using a backup of the CIB file", nil}))
 		}
-		notes = append(notes, Note{o.name, "older cib file is damaged", err})
+		notes = append(notes, Note{o.name, "a backup of the CIB file is damaged", err})
 	}
-	return nil, append(notes, Note{s.dir, "no undamaged cib file is left; starting with an empty configuration", nil})
+	return nil, append(notes, Note{s.dir, "the CIB file and all its backups are damaged; starting with an empty configuration", nil})
 }
 
 // replay applies the logged changes to a document that was read from a file.

@@ -24,7 +24,7 @@ func (r *reader) parseAttributes(e *etree.Element) (empty bool, err error) {
 		before := r.i
 		r.skipSpace()
 		if r.i >= len(r.s) {
-			return false, r.fail(r.i, "premature end in the start tag of %s", e.FullTag())
+			return false, r.fail(r.i, "the input ends inside the start tag of %s", e.FullTag())
 		}
 		switch r.s[r.i] {
 		case '>':
@@ -33,7 +33,7 @@ func (r *reader) parseAttributes(e *etree.Element) (empty bool, err error) {
 			return false, nil
 		case '/':
 			if r.i+1 >= len(r.s) || r.s[r.i+1] != '>' {
-				return false, r.fail(r.i, "/ without > in the start tag of %s", e.FullTag())
+				return false, r.fail(r.i, "expected > after / in the start tag of %s", e.FullTag())
 			}
 			r.i += 2
 			r.assignAttrs(e, n)
@@ -117,7 +117,7 @@ func (r *reader) parseValue(key string) (string, error) {
 			i++
 		}
 		if i >= len(r.s) {
-			return "", r.fail(from-1, "value of attribute %s is not closed", key)
+			return "", r.fail(from-1, "the value of attribute %s has no closing quote", key)
 		}
 		if i-from > r.lim.Value {
 			return "", r.fail(from, "value of attribute %s exceeds %d bytes", key, r.lim.Value)
@@ -169,7 +169,7 @@ func (r *reader) checkNamespaces(e *etree.Element, at int) error {
 			return r.fail(at, "namespace prefix %s of attribute %s is not defined", a.Space, a.Key)
 		}
 		if a.Space == "xmlns" && a.Value == "" {
-			return r.fail(at, "namespace prefix %s is declared empty", a.Key)
+			return r.fail(at, "namespace prefix %s is declared with an empty URI", a.Key)
 		}
 	}
 	return nil

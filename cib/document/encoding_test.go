@@ -70,7 +70,7 @@ func TestParseSupportsAllEncodings(t *testing.T) {
 
 func TestDecodingErrorsExplainTheCause(t *testing.T) {
 	for text, want := range map[string]string{
-		"<a b=\"caf\xE9\"/>":                           `line 1, column 10: invalid UTF-8; where the file is in another encoding`,
+		"<a b=\"caf\xE9\"/>":                           `line 1, column 10: invalid UTF-8; if the file uses another encoding`,
 		`<?xml version="1.0" encoding="klingon"?><a/>`: `encoding "klingon" is not known`,
 		`<?xml version="1.0" encoding="utf-7"?><a/>`:   `encoding "utf-7" is not known`,
 		"BZh9 no": "damaged bzip2 file",

@@ -153,7 +153,7 @@ func (lim Limits) checkElement(depth, size int, e *etree.Element) error {
 	for i := range e.Attr {
 		a := &e.Attr[i]
 		if n := escapedLen(a.Value, true); n > lim.Value {
-			return fmt.Errorf("document: attribute %s of %s has %d bytes, the limit is %d", a.Key, e.Tag, n, lim.Value)
+			return fmt.Errorf("document: attribute %s of %s has %d bytes, but the limit is %d", a.Key, e.Tag, n, lim.Value)
 		}
 	}
 	return lim.checkTextLength(e)
@@ -172,7 +172,7 @@ func (lim Limits) checkTextLength(e *etree.Element) error {
 		}
 		n += escapedLen(text.Data, false)
 		if n > lim.Value {
-			return fmt.Errorf("document: the text of %s has %d bytes, the limit is %d", e.Tag, n, lim.Value)
+			return fmt.Errorf("document: the text of %s has %d bytes, but the limit is %d", e.Tag, n, lim.Value)
 		}
 	}
 	return nil

@@ -109,7 +109,7 @@ func (r *reader) document() (*etree.Element, error) {
 	}
 	switch {
 	case r.cur != nil:
-		return nil, r.fail(len(r.s), "premature end: element %s is not closed", r.cur.FullTag())
+		return nil, r.fail(len(r.s), "unexpected end of input: element %s is not closed", r.cur.FullTag())
 	case r.root == nil:
 		return nil, r.fail(len(r.s), "document is empty")
 	}
@@ -128,7 +128,7 @@ func (r *reader) checkText() error {
 		}
 		n, size := utf8.DecodeRuneInString(r.s[i:])
 		if n == utf8.RuneError && size <= 1 {
-			return r.fail(i, "invalid UTF-8; where the file is in another encoding, its first line has to say so, such as "+
+			return r.fail(i, "invalid UTF-8; if the file uses another encoding, declare that in its first line, as in "+
 				`<?xml version="1.0" encoding="windows-1252"?>`)
 		}
 		if n == 0xFFFE || n == 0xFFFF {
@@ -214,7 +214,7 @@ func (r *reader) startTag() error {
 func (r *reader) endTag() error {
 	at := r.i
 	if r.cur == nil {
-		return r.fail(at, "end tag without a start")
+		return r.fail(at, "end tag without a matching start tag")
 	}
 	r.i += 2
 	space, tag, err := r.parseName("element")

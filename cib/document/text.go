@@ -37,7 +37,7 @@ func (r *reader) parseDeclaration() error {
 	switch enc := strings.ToLower(seen["encoding"]); enc {
 	case "", "utf-8", "utf8", "us-ascii", "ascii":
 	default:
-		return r.fail(0, "encoding %q is not supported, only UTF-8 is", enc)
+		return r.fail(0, "encoding %q is not supported; use UTF-8", enc)
 	}
 	r.i = end + 2
 	return nil
@@ -207,7 +207,7 @@ func (r *reader) parseReference(i int) (rune, int, error) {
 	}
 	n, err := strconv.ParseUint(digits, base, 32)
 	if err != nil || !isChar(n) {
-		return 0, 0, r.fail(i, "character reference &%s; names no XML character", name)
+		return 0, 0, r.fail(i, "character reference &%s; is not a valid XML character", name)
 	}
 	return rune(n), end + 1, nil
 }

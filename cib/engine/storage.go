@@ -108,7 +108,7 @@ func (e *Engine) saveAtShutdown() {
 		}
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
-		e.cfg.Log.Error("cannot store cib at shutdown", "folder", e.cfg.Dir, "err", err)
+		e.cfg.Log.Error("cannot store the CIB at shutdown", "folder", e.cfg.Dir, "err", err)
 	}
 }
 
@@ -216,7 +216,7 @@ func (e *Engine) makeRoom(n int) error {
 	err := e.disk.store.Room(n)
 	if errors.Is(err, disk.ErrFull) && e.cfg.Inputs != "" {
 		if removed := e.disk.store.MakeRoom(n, e.cfg.Inputs); removed > 0 {
-			e.cfg.Log.Warn("removed old scheduler inputs to make room for the cib", "files", removed, "folder", e.cfg.Inputs)
+			e.cfg.Log.Warn("removed old scheduler inputs to make room for the CIB", "files", removed, "folder", e.cfg.Inputs)
 			err = e.disk.store.Room(n)
 		}
 	}

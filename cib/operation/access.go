@@ -40,7 +40,7 @@ func (w *writer) runWithACLs() error {
 	real := w.old
 	w.guard = rules.Guard(real)
 	if w.req.Op == cib.OpUpgrade && w.guard.Hides() {
-		return w.deniedError(fmt.Errorf("%w: to upgrade what is hidden", acl.ErrDenied))
+		return w.deniedError(fmt.Errorf("%w: cannot upgrade the CIB, because ACLs hide parts of it", acl.ErrDenied))
 	}
 	w.old = w.guard.Document()
 	w.startDraft(w.old)

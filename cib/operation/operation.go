@@ -207,7 +207,7 @@ func (w *writer) section() document.Trail {
 // finish updates the root attributes and validates the result.
 func (w *writer) finish() (Outcome, error) {
 	if w.root == nil || w.root.Tag != "cib" {
-		return Outcome{}, w.refuse(cib.CodeConfig, msgSchema+": a CIB begins with the element cib")
+		return Outcome{}, w.refuse(cib.CodeConfig, msgSchema+": the root element of a CIB must be cib")
 	}
 	if err := w.checkVersions(); err != nil {
 		return Outcome{}, err

@@ -57,7 +57,7 @@ func (w *writer) applyToXPath() error {
 		}
 		w.replaceElement(target, w.data)
 	default:
-		return w.refuse(cib.CodeUsage, "This operation takes no XPath")
+		return w.refuse(cib.CodeUsage, "This operation does not accept an XPath")
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func badXPath(op cib.Op, err error) error {
 func (w *writer) deleteAll(found []document.Trail) error {
 	for _, t := range slices.Backward(found) {
 		if len(t) == 1 {
-			return w.refuse(cib.CodeSoftware, msgInvalid+": the XPath addresses the whole /cib")
+			return w.refuse(cib.CodeSoftware, msgInvalid+": the XPath selects the whole CIB")
 		}
 		w.remove(t)
 	}

@@ -98,7 +98,7 @@ var metaAttributes = []Option{
 		Name:   "container-attribute-target",
 		Type:   String,
 		UsedBy: usedByScheduler,
-		Text:   "Whose node attributes a resource in a container uses: set it to host, or leave it unset for the container's",
+		Text:   "Set to host to make a resource in a container use the host's node attributes instead of the container's",
 	},
 	{
 		Name:   "provides",

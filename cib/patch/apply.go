@@ -28,7 +28,7 @@ var (
 	ErrNew = errors.New("patch: patchset is newer than the document")
 	// ErrMismatch means that the patchset refers to an element that the document lacks. Deleting a missing
 	// element is not an error.
-	ErrMismatch = errors.New("patch: patchset does not fit the document")
+	ErrMismatch = errors.New("patch: patchset does not match the document")
 )
 
 // Apply applies a patchset to a tree in place and returns the root. If the patchset
@@ -91,9 +91,9 @@ func checkVersion(root, diff *etree.Element) error {
 	have, want := []uint64{a, e, u}, []uint64{sa, se, su}
 	switch c := slices.Compare(have, want); {
 	case c > 0:
-		return fmt.Errorf("%w: it starts from %d.%d.%d, the document is %d.%d.%d", ErrOld, sa, se, su, a, e, u)
+		return fmt.Errorf("%w: it applies to version %d.%d.%d, but the document has version %d.%d.%d", ErrOld, sa, se, su, a, e, u)
 	case c < 0:
-		return fmt.Errorf("%w: it starts from %d.%d.%d, the document is %d.%d.%d", ErrNew, sa, se, su, a, e, u)
+		return fmt.Errorf("%w: it applies to version %d.%d.%d, but the document has version %d.%d.%d", ErrNew, sa, se, su, a, e, u)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func checkVersion(root, diff *etree.Element) error {
 func CheckEpochs(root, diff *etree.Element) error {
 	wantAdmin, wantEpoch, _, ok := version(diff, "epochs")
 	if admin, epoch, _ := document.Versions(root); ok && (admin != wantAdmin || epoch != wantEpoch) {
-		return fmt.Errorf("%w: it starts from %d.%d, the document is %d.%d", ErrOld, wantAdmin, wantEpoch, admin, epoch)
+		return fmt.Errorf("%w: it applies to version %d.%d, but the document has version %d.%d", ErrOld, wantAdmin, wantEpoch, admin, epoch)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func deleteComment(parent *etree.Element, path string, at int) error {
 
 func create(parent, change *etree.Element, at int) error {
 	if len(change.Child) != 1 {
-		return fmt.Errorf("%w: a create needs exactly one node, not %d", ErrFormat, len(change.Child))
+		return fmt.Errorf("%w: a create operation needs exactly one node, not %d", ErrFormat, len(change.Child))
 	}
 	t := document.CloneToken(change.Child[0], document.Clone)
 	if t == nil {
@@ -192,7 +192,7 @@ func insert(parent *etree.Element, at int, t etree.Token) error {
 func modify(e, change *etree.Element) error {
 	result := document.Child(document.Child(change, "change-result"), "")
 	if result == nil {
-		return fmt.Errorf("%w: a modify without a result", ErrFormat)
+		return fmt.Errorf("%w: a modify operation has no result", ErrFormat)
 	}
 	if result.FullTag() != e.FullTag() {
 		return fmt.Errorf("%w: %s cannot become %s", ErrFormat, e.FullTag(), result.FullTag())

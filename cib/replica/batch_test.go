@@ -142,7 +142,7 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	up := cib.AttrUpdate{Name: "new", Value: "1", ID: "x"}
 	r.setAttr(1, 1, up)
 	r.deliverAll(1, 2, 3)
-	if err := r.answers[1]; cib.OutcomeOf(err) != cib.OutcomeLater || !strings.Contains(fmt.Sprint(err), `"new" is new`) {
+	if err := r.answers[1]; cib.OutcomeOf(err) != cib.OutcomeLater || !strings.Contains(fmt.Sprint(err), `cannot create "new"`) {
 		t.Errorf("in a full table: %v", err)
 	}
 	for _, c := range r.cores {

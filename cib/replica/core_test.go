@@ -253,7 +253,7 @@ func TestJoiningNodeSuppliesConfigurationButNotStatus(t *testing.T) {
 		}
 	}
 	told := slices.ContainsFunc(r.notices, func(s string) bool {
-		return strings.HasPrefix(s, "1: 1 running configuration replaced by the newer one of a node that just started")
+		return strings.HasPrefix(s, "1: 1 the running configuration was replaced, because a node that just started has a newer one")
 	})
 	if !told {
 		t.Errorf("the replacement was not logged: %v", r.notices)

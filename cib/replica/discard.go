@@ -62,7 +62,7 @@ func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 		level, name = 1, "configuration changes of this partition are lost"
 		c.act(&Discard{Root: c.root})
 	case c.lineage != "" && !c.sync.states[ch.config].Running:
-		level, name = 1, "running configuration replaced by the newer one of a node that just started"
+		level, name = 1, "the running configuration was replaced, because a node that just started has a newer one"
 	}
 	if lost {
 		fields = append(fields, "lost", describeChanges(chosen, own))

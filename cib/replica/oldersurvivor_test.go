@@ -36,7 +36,7 @@ func (w *simCluster) upgradeWithQuorum(n *node) {
 // The node with the older release accepts writes without quorum, which gives its document the higher
 // version. The upgraded node acknowledges a write with quorum, so its document must still win the
 // merge.
-func TestQuorateWriteWinsMergeAgainstOlderRelease(t *testing.T) {
+func TestMergeWithOlderReleaseKeepsWritesMadeWithQuorum(t *testing.T) {
 	w, survivor, absent := newOlderPair(t)
 	w.isolate(absent)
 	w.drain()

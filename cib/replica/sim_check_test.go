@@ -78,7 +78,7 @@ func (w *simCluster) checkCount(seed uint64) {
 		got, _ = strconv.Atoi(document.Get(nv, "value"))
 	}
 	mayRepeat := w.hadGap && slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return slices.Contains(n.log, "running configuration replaced by the newer one of a node that just started") ||
+		return slices.Contains(n.log, "the running configuration was replaced, because a node that just started has a newer one") ||
 			slices.Contains(n.log, "configuration changes of this partition are lost")
 	})
 	if got < sure || got > len(w.counted) && !mayRepeat {

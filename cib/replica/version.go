@@ -143,7 +143,7 @@ func (t *negotiation) exclusionMessage(m messaging.MemberID) string {
 	if t.supportedBy[m].Oldest > t.version {
 		old = "the other nodes"
 	}
-	return fmt.Sprintf("%s speaks CIB protocol %v, the cluster uses %d: upgrade %s", who, t.supportedBy[m], t.version, old)
+	return fmt.Sprintf("%s speaks CIB protocol %v, but the cluster uses %d: upgrade %s", who, t.supportedBy[m], t.version, old)
 }
 
 func (c *Core) excludedError() error {

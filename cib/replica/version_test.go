@@ -65,7 +65,7 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 	if !r.answered(7) || r.answers[7] != nil {
 		t.Errorf("the others do not go on: %v", r.answers)
 	}
-	why := "node 3 speaks CIB protocol 1..1, the cluster uses 2: upgrade node 3"
+	why := "node 3 speaks CIB protocol 1..1, but the cluster uses 2: upgrade node 3"
 	var refused *cib.Error
 	if !errors.As(r.answers[8], &refused) || refused.Code != cib.CodeProtocol || !strings.Contains(refused.Msg, why) {
 		t.Errorf("the refused node answers %v", r.answers[8])

@@ -32,11 +32,11 @@ func (v *validator) checkSpecialRules(e *etree.Element, counts map[string]int) {
 		v.checkObsoleteSetting(e)
 	case "clone", "master":
 		if n := counts["primitive"] + counts["group"]; n != 1 {
-			v.fault(e, fmt.Sprintf("needs exactly one primitive or group, has %d", n))
+			v.fault(e, fmt.Sprintf("needs exactly one primitive or group, but has %d", n))
 		}
 	case "bundle":
 		if n := counts["docker"] + counts["podman"] + counts["rkt"]; n != 1 {
-			v.fault(e, fmt.Sprintf("needs exactly one of docker, podman, rkt, has %d", n))
+			v.fault(e, fmt.Sprintf("needs exactly one of docker, podman, rkt, but has %d", n))
 		}
 	case "primitive", "template":
 		v.checkAgent(e)
@@ -92,10 +92,10 @@ func (v *validator) checkReference(e *etree.Element) {
 		if name == "id-ref" || name == "id" || name == "name" && e.Tag == "nvpair" && v.v < v40 {
 			continue // having both id and id-ref is reported elsewhere
 		}
-		v.fault(e, "a reference (id-ref) has no attribute "+name)
+		v.fault(e, "a reference (id-ref) must not have the attribute "+name)
 	}
 	for _, k := range e.ChildElements() {
-		v.fault(k, "a reference (id-ref) has no children")
+		v.fault(k, "a reference (id-ref) must not have children")
 	}
 }
 
@@ -114,7 +114,7 @@ func (v *validator) checkAgent(e *etree.Element) {
 	case class == "ocf" && !provider:
 		v.fault(e, "class ocf needs a provider")
 	case class != "ocf" && provider:
-		v.fault(e, "only class ocf has a provider")
+		v.fault(e, "only class ocf may have a provider")
 	}
 	if e.Tag == "primitive" {
 		v.requireAttrs(e, "type")
@@ -132,7 +132,7 @@ func (v *validator) checkRule(e *etree.Element, counts map[string]int) {
 		v.fault(e, "expecting an expression or a rule, got nothing")
 	}
 	if v.v < v39 && !has(e, "score") && !has(e, "score-attribute") {
-		v.fault(e, "needs exactly one of the attributes score, score-attribute, has 0")
+		v.fault(e, "needs exactly one of the attributes score, score-attribute, but has 0")
 	}
 }
 
@@ -158,7 +158,7 @@ func (v *validator) checkDateExpression(e *etree.Element, counts map[string]int)
 		return // an invalid operation is reported elsewhere
 	}
 	if !good {
-		v.fault(e, "has not what the operation "+op+" needs")
+		v.fault(e, "lacks an attribute or element that the operation "+op+" needs")
 	}
 }
 
@@ -183,7 +183,7 @@ func (v *validator) checkConstraint(e *etree.Element, counts map[string]int) {
 	}
 	for _, name := range append(need, may...) {
 		if has(e, name) {
-			v.fault(e, "attribute "+name+" is not allowed beside resource_set")
+			v.fault(e, "attribute "+name+" is not allowed together with resource_set")
 		}
 	}
 	if v.v < v40 && !inOrder(e, "lifetime", "resource_set") {
@@ -208,7 +208,7 @@ func (v *validator) checkLocation(e *etree.Element, counts map[string]int) {
 		v.fault(e, fmt.Sprintf("element rule is given %d times", counts["rule"]))
 	}
 	if !inOrder(e, "resource_set", "rule", "lifetime") {
-		v.fault(e, "needs the order resource_set, rule, lifetime")
+		v.fault(e, "must have its children in the order resource_set, rule, lifetime")
 	}
 }
 

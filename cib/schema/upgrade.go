@@ -14,7 +14,7 @@ import (
 )
 
 // ErrUnknownSchema means that a CIB names an unknown schema.
-var ErrUnknownSchema = errors.New("schema: the configuration names no known schema")
+var ErrUnknownSchema = errors.New("schema: the configuration does not name a known schema")
 
 // ErrNotUpgradable means that a CIB is invalid in every schema or cannot be upgraded to the requested one.
 var ErrNotUpgradable = errors.New("schema: the configuration cannot be upgraded")
@@ -81,7 +81,7 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	switch {
 	case best < 0:
 		u.Faults = validateAs(root, at, 0)
-		return u, fmt.Errorf("%w: it is not valid by any schema from %s to %s", ErrNotUpgradable, with, to)
+		return u, fmt.Errorf("%w: it is not valid under any schema from %s to %s", ErrNotUpgradable, with, to)
 	case err != nil:
 		return u, err
 	case best < last:
@@ -138,7 +138,7 @@ func (u *Upgraded) upgradeSteps(at, last version) (best version, err error) {
 			continue
 		}
 		if faults := validateAs(next, v+1, 1); len(faults) > 0 {
-			err = fmt.Errorf("%w: what %s makes of it is not valid: %s", ErrNotUpgradable, schemaNames[v+1], faults[0])
+			err = fmt.Errorf("%w: after the upgrade to %s, it is not valid: %s", ErrNotUpgradable, schemaNames[v+1], faults[0])
 			continue
 		}
 		u.CIB = next

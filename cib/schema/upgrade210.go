@@ -333,7 +333,7 @@ func (u *upgrader210) expandReferences() error {
 		id := document.Get(ref, "id-ref")
 		found := sets[ref.Tag+" "+id]
 		if len(found) != 1 {
-			return fmt.Errorf("%w: %s id-ref=%q refers to %d of its kind", ErrNotUpgradable, ref.Tag, id, len(found))
+			return fmt.Errorf("%w: %s id-ref=%q matches %d elements instead of one", ErrNotUpgradable, ref.Tag, id, len(found))
 		}
 		c := document.Clone(found[0])
 		for _, k := range c.ChildElements() {

@@ -117,7 +117,7 @@ func (u *upgrader310) expandReferences() error {
 				stand = append(stand, c)
 				total++
 				if total > maxResolved || depth > maxDepth {
-					return fmt.Errorf("%w: references lead to themselves or to too much", ErrNotUpgradable)
+					return fmt.Errorf("%w: references are circular or expand to too many elements", ErrNotUpgradable)
 				}
 			}
 			replace(k, stand...)

@@ -39,7 +39,7 @@ func (f Fault) String() string {
 func Validate(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(schemaNames, Latest()))}
 	if root.Tag != "cib" {
-		v.fault(root, "a CIB begins with the element cib")
+		v.fault(root, "the root element of a CIB must be cib")
 		return v.faults
 	}
 	switch with, ok := document.Lookup(root, "validate-with"); {
@@ -112,7 +112,7 @@ func (v *validator) checkVersionNumbers(root *etree.Element) {
 		if !ok {
 			v.fault(root, "attribute "+name+" is missing")
 		} else if _, err := strconv.ParseUint(val, 10, 63); err != nil {
-			v.fault(root, fmt.Sprintf("%s=%q is no number of 0 or more", name, val))
+			v.fault(root, fmt.Sprintf("%s=%q is not a non-negative integer", name, val))
 		}
 	}
 }
@@ -185,7 +185,7 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 		}
 	}
 	if len(list) == 0 {
-		return "is not allowed in " + parent.FullTag() + ", which has no children"
+		return "is not allowed in " + parent.FullTag() + ", which cannot have children"
 	}
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.schemaSuffix(def.children[child.FullTag()].in)
 }
@@ -217,7 +217,7 @@ func (v *validator) attributes(e *etree.Element, def element) {
 	}
 	for _, group := range def.oneOf {
 		if n := present(e, group); n != 1 {
-			v.fault(e, fmt.Sprintf("needs exactly one of the attributes %s, has %d", strings.Join(group, ", "), n))
+			v.fault(e, fmt.Sprintf("needs exactly one of the attributes %s, but has %d", strings.Join(group, ", "), n))
 		}
 	}
 	for _, group := range def.mostOne {
@@ -253,7 +253,7 @@ func (v *validator) value(e *etree.Element, rule attr, val string) {
 		}
 	case "score":
 		if !Score(val) {
-			v.fault(e, fmt.Sprintf("%s=%q is no score: an integer, INFINITY or -INFINITY", rule.name, val))
+			v.fault(e, fmt.Sprintf("%s=%q is not a score: expected an integer, INFINITY or -INFINITY", rule.name, val))
 		}
 	case "int", "count", "index":
 		v.number(e, rule, val)
@@ -280,7 +280,7 @@ func (v *validator) number(e *etree.Element, rule attr, val string) {
 	case rule.kind == "int" && err != nil:
 		v.fault(e, fmt.Sprintf("%s=%q is no number", rule.name, val))
 	case rule.kind == "count" && (err != nil || n < 0):
-		v.fault(e, fmt.Sprintf("%s=%q is no number of 0 or more", rule.name, val))
+		v.fault(e, fmt.Sprintf("%s=%q is not a non-negative integer", rule.name, val))
 	case rule.kind == "index" && (err != nil || n < 1):
 		v.fault(e, fmt.Sprintf("%s=%q is no positive number", rule.name, val))
 	case rule.kind == "index" && n > maxLevel && v.v >= v40:
@@ -301,13 +301,13 @@ func (v *validator) pattern(e *etree.Element, rule attr, val string) {
 		}
 	}
 	if !good {
-		v.fault(e, fmt.Sprintf("%s=%q has not the form that is needed", rule.name, val))
+		v.fault(e, fmt.Sprintf("%s=%q does not have the required format", rule.name, val))
 	}
 }
 
 func (v *validator) id(e *etree.Element, id string) {
 	if !NCName(id) {
-		v.fault(e, fmt.Sprintf("id=%q is no valid id: a letter or _, then letters, digits, _ - .", id))
+		v.fault(e, fmt.Sprintf("id=%q is not a valid ID: expected a letter or _, then letters, digits, _ - .", id))
 		return
 	}
 	if first, dup := v.ids[id]; dup {

@@ -199,7 +199,7 @@ func (c *conversion) backUp(running *etree.Element) error {
 		if data, err := os.ReadFile(path); err == nil {
 			kept[filepath.Base(path)] = data
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("read a file to back it up: %w", err)
+			return fmt.Errorf("cannot back up a file: %w", err)
 		}
 	}
 	if len(kept) == 0 {

@@ -113,6 +113,6 @@ func printRecording(io *cli.IO, file string, replay bool) int {
 		io.Errorf("The replay differs from the recording: %s\n", err)
 		return exitError
 	}
-	io.Printf("The replay of %d events did what was recorded\n", report.Events)
+	io.Printf("The replay of %d events matches the recording\n", report.Events)
 	return exitOK
 }

@@ -153,7 +153,7 @@ func TestBlackboxShowsAndReplaysTheRecording(t *testing.T) {
 		t.Errorf("exit %d, %d records: %s\n%.500s", code, n, errs, out)
 	}
 	out, errs, code = run(t, root, "corosync-blackbox -r -f "+filepath.Join(dir, "fdata"))
-	if code != 0 || !strings.Contains(out, " events did what was recorded\n") {
+	if code != 0 || !strings.Contains(out, " events matches the recording\n") {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
 	// The saved recording can be read without a running daemon.

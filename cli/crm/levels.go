@@ -19,7 +19,7 @@ func topLevel() *level {
 		{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
 		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
 		{name: "site", short: "manage the tickets of this site in a multi-site cluster", level: siteLevel},
-		{name: "maintenance", short: "stop the cluster from managing resources", level: maintenanceLevel},
+		{name: "maintenance", short: "put resources or the whole cluster into maintenance mode", level: maintenanceLevel},
 		{name: "assist", short: "shortcuts for common configuration tasks", level: standaloneAssistLevel},
 		{name: "options", short: "settings of the shell", level: optionsLevel},
 		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", checkArgs: true, run: verifyCluster},

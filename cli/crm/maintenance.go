@@ -22,7 +22,7 @@ func maintenanceLevel() *level {
 			return sh.runToolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
 		}
 	}
-	return &level{name: "maintenance", short: "stop the cluster from managing resources", commands: withArgumentChecks([]command{
+	return &level{name: "maintenance", short: "put resources or the whole cluster into maintenance mode", commands: withArgumentChecks([]command{
 		{name: "on", usage: "[RESOURCE]", short: "put a resource, or the whole cluster, into maintenance mode", run: toggle("true")},
 		{
 			name:  "off",

@@ -61,7 +61,7 @@ func resourceControlCommands() []command {
 		{
 			name:  "unmanage",
 			usage: "RESOURCE…",
-			short: "stop the cluster from starting and stopping resources",
+			short: "make resources unmanaged, so that the cluster neither starts nor stops them",
 			run:   setMeta("is-managed", "false"),
 		},
 		{

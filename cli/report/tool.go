@@ -71,8 +71,8 @@ func (c *call) flags(cmd *cobra.Command) {
 	fs.BoolVarP(&c.quick, "quick", "Q", false, "Collect only the cluster's own log, configuration and scheduler inputs")
 	fs.BoolVarP(&c.noSearch, "no-search", "M", false, "Do not look for log files")
 	fs.StringArrayVarP(&c.logs, "logfile", "l", nil, "An additional log `file` to collect; may be repeated")
-	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "A regular `expression` for names of variables whose "+
-		"values are masked, in addition to passw.*; may be repeated")
+	fs.StringArrayVarP(&c.secrets, "sanitize", "p", nil, "Also mask variables whose names match this "+
+		"regular `expression` (passw.* is always masked); may be repeated")
 	fs.StringArrayVarP(&c.patterns, "pattern", "L", nil, "An additional regular `expression` for log lines to list "+
 		"in the analysis; may be repeated")
 	fs.StringVarP(&c.user, "user", "u", "root", "The user on the other nodes")

@@ -179,7 +179,7 @@ func (c *Core) unfitReason() string {
 		// the target again.
 		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
-		return "it cannot store the cib"
+		return "it cannot store the CIB"
 	case c.daemons.reported != "":
 		return "one of its daemons is unusable"
 	case v.Now.Mono < c.daemons.unfitUntil:

@@ -89,7 +89,7 @@ func (t *transitions) maybeRunScheduler() {
 func (t *transitions) blockedBy() string {
 	switch {
 	case t.Root == nil || t.Stale:
-		return "the CIB is not watched"
+		return "the controller is not receiving CIB updates"
 	case !t.joins.electionSettled() || !t.joins.allOffered():
 		return "an election is in progress, or a member has not been invited to join"
 	case t.computing != 0:
@@ -97,7 +97,7 @@ func (t *transitions) blockedBy() string {
 	case t.run != nil && t.Now.Mono < t.since+replanAfter:
 		return "a transition is in progress"
 	case t.Now.Mono < t.notBefore:
-		return "waiting for transition-delay, or to retry after a failure"
+		return "waiting until transition-delay or the backoff after a failure has passed"
 	case t.writer.isWriting() || t.writer.isCIBBehind():
 		return "the CIB does not show the DC's writes yet"
 	case t.writer.hasRefusals():
@@ -111,7 +111,7 @@ func (t *transitions) blockedBy() string {
 	case t.startupWaitLeft() > 0:
 		return "nodes are still starting"
 	case isQuorumBehind(t.Cluster):
-		return "the quorum view is behind the membership"
+		return "waiting for the quorum state of the new membership"
 	case t.CIBCheck.Pending || t.CIBWaitLeft() > 0:
 		return "the CIB may be outdated"
 	}

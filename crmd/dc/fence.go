@@ -405,7 +405,7 @@ func (f *fencer) onFenceManual(msg *wire.FenceManual) {
 		Delegate: "a human", State: fencing.StateSuccess, Completed: f.Now.Wall,
 	}
 	if n := f.Peers.ByName(msg.Target); n != nil && n.Online() || f.isConnected(msg.Target) {
-		e.State, e.Why = fencing.StateFailed, "the node is a member of the cluster: it is not down"
+		e.State, e.Why = fencing.StateFailed, "the node is not down: it is a member of the cluster"
 	}
 	f.Send(&wire.Message{FenceEvent: &e})
 }

@@ -125,7 +125,7 @@ func levelReadiness(c *status.Cluster, level []Device, target *status.Node) (wor
 // checked the device, and the best of their results counts.
 func deviceReadiness(c *status.Cluster, d Device, target *status.Node) Readiness {
 	if can, _ := d.Targets(target.Name); !can {
-		return Readiness{Fault: "it is not among the hosts of " + d.ID}
+		return Readiness{Fault: "it is not in the host list of " + d.ID}
 	}
 	if d.Agent == WatchdogAgent {
 		state := stateOf(c, target)

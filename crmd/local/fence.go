@@ -147,7 +147,7 @@ func (l *Node) whyReconfigured(a step.RunFence) string {
 	if a.Run.Action == "on" || l.Root == nil || slices.ContainsFunc(l.Devices(l.Cfg.Name), isSame) {
 		return ""
 	}
-	return "device " + a.Device.ID + " has been changed or stopped since the order"
+	return "device " + a.Device.ID + " was changed or stopped after the fencing was requested"
 }
 
 // whyObsolete returns the reason to withdraw an order to run a fence device, or "" if the order is

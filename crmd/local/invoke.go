@@ -31,7 +31,7 @@ func (l *machine) invoke(m *wire.Invoke) {
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
 	case (isActivating(a.Operation) || a.Operation == "migrate_to") && l.isFrozen():
-		l.ack(m.Key, "with fencing enabled, a node without quorum starts, promotes and migrates nothing", cib.Version{})
+		l.ack(m.Key, "with fencing enabled, a node without quorum does not start, promote or migrate resources", cib.Version{})
 	case l.runsUnseenOp(a.Primitive.ID):
 		l.ack(m.Key, "the remote node is still running an operation that began before this connection", cib.Version{})
 	default:

@@ -101,7 +101,7 @@ func (l *machine) dropVanished(op lrmd.Op) {
 	delete(l.accepted, op.UserData)
 	delete(l.unfinishedOps, op.UserData)
 	key := l.withOriginalKey(lrmd.Result{Op: op}).Op.UserData
-	l.forgetResource(op.Resource, func(v cib.Version, _ error) { l.ack(key, "the executor no longer knows the operation", v) })
+	l.forgetResource(op.Resource, func(v cib.Version, _ error) { l.ack(key, "the executor has no record of the operation", v) })
 }
 
 // onExecutorRestart replaces the history with the snapshot of the new executor. An unfinished
@@ -117,7 +117,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
 		if !known[key] {
-			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted while it ran"))
+			lost = append(lost, lostResult(l.accepted[key], l.Now.Wall, "the executor restarted during the operation"))
 		}
 	}
 	monitors := l.unansweredMonitors(l.history.Resources()...)

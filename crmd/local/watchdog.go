@@ -427,7 +427,7 @@ func (l *Node) AwaitWatchdogs() {
 			ran.Why = w.run.Target + " may have been reset, but it returned before that was certain"
 			ran.Cause = string(fencing.NotItsTarget)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
-			ran.Why, ran.Cause = w.run.Target+" is in the ring, or there is no quorum without it", string(fencing.NotItsTarget)
+			ran.Why, ran.Cause = w.run.Target+" is still in the ring, or the other nodes have no quorum without it", string(fencing.NotItsTarget)
 		default:
 			left = append(left, w)
 			continue

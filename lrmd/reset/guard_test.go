@@ -152,7 +152,7 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 }
 
 // A restarted executor remembers which disks may still hold a stale poison pill.
-func TestRestartedExecutorTellsStalePillsFromNewOnes(t *testing.T) {
+func TestRestartedExecutorDistinguishesOldAndNewPoisonPills(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		late, away := m.tree.Abs("/late"), m.tree.Abs("/away")

@@ -23,7 +23,7 @@ import (
 func Load(path string) (*Config, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("conf: read the configuration: %w (copy it from another node, or write one)", err)
+		return nil, fmt.Errorf("conf: cannot read the configuration: %w (copy it from another node, or write one)", err)
 	}
 	c, err := Read(path, text)
 	if err != nil {

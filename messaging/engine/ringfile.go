@@ -38,7 +38,7 @@ func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *Ring
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0, fmt.Errorf("engine: read the ring id: %w", err)
+		return 0, fmt.Errorf("engine: cannot read the ring ID: %w", err)
 	}
 	if len(b) == 8 {
 		if seq := binary.LittleEndian.Uint64(b); seq <= wire.MaxRingSeq {
@@ -61,10 +61,10 @@ func (f *RingFile) Save(seq uint64) error {
 	// Recreate the directory if necessary. Purging the corosync package deletes it, even
 	// while the node is running.
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
-		return fmt.Errorf("engine: save the ring id: %w", err)
+		return fmt.Errorf("engine: cannot save the ring ID: %w", err)
 	}
 	if err := atomicfile.WriteFile(f.path, data, 0o600); err != nil {
-		return fmt.Errorf("engine: save the ring id: %w", err)
+		return fmt.Errorf("engine: cannot save the ring ID: %w", err)
 	}
 	return nil
 }

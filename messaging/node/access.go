@@ -96,7 +96,7 @@ const (
 func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	w, err := m.Watch(accessPrefix)
 	if err != nil {
-		return fmt.Errorf("node: watch the uidgid keys: %w", err)
+		return fmt.Errorf("node: cannot watch the uidgid keys: %w", err)
 	}
 	defer func() { _ = w.Close() }()
 	open := false
@@ -105,7 +105,7 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			return fmt.Errorf("node: watch the uidgid keys: %w", err)
+			return fmt.Errorf("node: cannot watch the uidgid keys: %w", err)
 		}
 		if now := len(m.Prefix(accessPrefix)) > 0; now != open {
 			if err := setSocketAccess(path, now); err != nil {
@@ -129,11 +129,11 @@ func setSocketAccess(path string, all bool) error {
 			err = os.Chmod(dir, st.Mode().Perm()|searchableDir)
 		}
 		if err != nil {
-			return fmt.Errorf("node: change the permissions of the socket's directory: %w", err)
+			return fmt.Errorf("node: cannot change the permissions of the socket's directory: %w", err)
 		}
 	}
 	if err := os.Chmod(path, mode); err != nil {
-		return fmt.Errorf("node: change the permissions of the socket: %w", err)
+		return fmt.Errorf("node: cannot change the permissions of the socket: %w", err)
 	}
 	return nil
 }

@@ -89,11 +89,11 @@ func NewClassicLog(log *slog.Logger, wall func() time.Time, host string) *Classi
 // OpenFile starts appending to the file at path.
 func (c *ClassicLog) OpenFile(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return fmt.Errorf("node: create the directory of the log file: %w", err)
+		return fmt.Errorf("node: cannot create the directory of the log file: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
-		return fmt.Errorf("node: open the log file: %w", err)
+		return fmt.Errorf("node: cannot open the log file: %w", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -94,7 +94,7 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, "cib.xml")); err != nil {
 			t.Fatal(err)
 		}
-		if notes := open(); len(notes) != 2 || notes[1].Text != "older cib file is used" {
+		if notes := open(); len(notes) != 2 || notes[1].Text != "using a backup of the CIB file" {
 			t.Errorf("warnings after loading without cib.xml: %v, want two, of which the second names the backup", notes)
 		}
 	})

@@ -79,7 +79,7 @@ func All() []Option {
 		},
 		{Name: "wait-timeout", Key: "core.wait_timeout", Default: "1h", Text: "the maximum time to wait"},
 		{Name: "force", Key: "core.force", Default: "no", Values: yesNo, Text: "answer all questions with yes"},
-		{Name: "debug", Key: "core.debug", Default: "no", Values: yesNo, Text: "print the tools that commands run to standard error"},
+		{Name: "debug", Key: "core.debug", Default: "no", Values: yesNo, Text: "log each tool invocation to standard error"},
 		{
 			Name:    "manage-children",
 			Key:     "core.manage_children",

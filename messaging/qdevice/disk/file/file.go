@@ -44,11 +44,11 @@ func Open(path string) (s Store, direct bool, err error) {
 			err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
-		return nil, false, fmt.Errorf("file: open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)",
+		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)",
 			err)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("file: open the quorum disk: %w", err)
+		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w", err)
 	}
 	size, err := f.Seek(0, 2)
 	if err == nil && size < disk.Blocks*disk.BlockSize {
@@ -68,7 +68,7 @@ func (s *fileStore) Read(b []byte) error {
 		buf = alignedBuffer(len(b))
 	}
 	if _, err := s.f.ReadAt(buf, 0); err != nil {
-		return fmt.Errorf("file: read the quorum disk: %w", err)
+		return fmt.Errorf("file: cannot read the quorum disk: %w", err)
 	}
 	copy(b, buf)
 	return nil
@@ -81,7 +81,7 @@ func (s *fileStore) Write(block int, data []byte) error {
 		copy(buf, data)
 	}
 	if _, err := s.f.WriteAt(buf, int64(block)*disk.BlockSize); err != nil {
-		return fmt.Errorf("file: write the quorum disk: %w", err)
+		return fmt.Errorf("file: cannot write the quorum disk: %w", err)
 	}
 	return nil
 }
