@@ -126,7 +126,7 @@ func (c *Core) dispatchToDC(ev step.Event) {
 
 func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
-	former, first := v.Root, v.Root == nil
+	former, first, wasDown := v.Root, v.Root == nil, v.Stale
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
 	c.learnAbsentNodes()
@@ -136,6 +136,9 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)
+	if !first && wasDown {
+		c.node.RestoreOwnAttrs(former)
+	}
 	if !first {
 		c.node.KeepRemoteAttrs(former)
 		c.node.CIBReplaced()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -38,6 +39,28 @@ func (l *Node) addLostAttrs(r *remote, update *etree.Element) {
 	if lost == nil || hasMembership(state) {
 		return
 	}
+	update.AddChild(missingAttrs(lost, state))
+}
+
+// RestoreOwnAttrs is called with the former CIB when the local CIB daemon has returned. If the status section was lost,
+// it restores this node's attributes. The daemon cannot do that after a long outage, because it does not know that the
+// node has stayed in the cluster meanwhile.
+func (l *Node) RestoreOwnAttrs(former *etree.Element) {
+	sets := document.Child(document.ChildWith(document.Child(former, "status"), "node_state", "id", l.uuid), "transient_attributes")
+	state := l.NodeState(l.uuid)
+	// Writes that waited for the daemon may already have recreated the node's state, but not its boot ID.
+	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == "" && document.Get(l.Root, "dc-uuid") == ""
+	if sets == nil || !wasLost || l.leaving || l.fenced {
+		return
+	}
+	update := document.New("node_state", "id", l.uuid, "uname", l.name)
+	update.AddChild(missingAttrs(document.Clone(sets), state))
+	l.ownWrite(statusUpdate(update), nil)
+}
+
+// missingAttrs removes from a transient_attributes element those attributes that a node_state already has or that the
+// cluster sets, and returns the element.
+func missingAttrs(lost, state *etree.Element) *etree.Element {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
 		present[document.Get(nv, "name")] = true
@@ -49,7 +72,7 @@ func (l *Node) addLostAttrs(r *remote, update *etree.Element) {
 			}
 		}
 	}
-	update.AddChild(lost)
+	return lost
 }
 
 // isSetByCluster reports whether an attribute is a request or a record of the cluster, which may have
