@@ -177,6 +177,10 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 
 // register makes the CIB writes that must succeed before a node is admitted.
 func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
+	if j.states.correctNodeIDs() {
+		then(errNodeIDs)
+		return
+	}
 	b := &batch{then: then}
 	all := b.add()
 	j.addNode(n, b)

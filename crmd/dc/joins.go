@@ -55,6 +55,7 @@ type lateMember struct {
 type joinStates interface {
 	cancelExpiry(n *peer.Node, boot string)
 	cancelRemoval(name string)
+	correctNodeIDs() bool
 	eraseAttributes(n *peer.Node, then func(error))
 	syncNodeStates()
 }

@@ -160,8 +160,10 @@ func (s *nodeStates) verifyCIB() {
 	}
 	s.writer.repeatAttrs()
 	s.lastQuorum = ""
-	s.joins.restoreMembers()
-	s.restoreUnfencedNodes()
+	if !s.correctNodeIDs() { // Otherwise the corrected configuration causes another check.
+		s.joins.restoreMembers()
+		s.restoreUnfencedNodes()
+	}
 	s.restoreRemoteStates()
 	s.recordCutOffs()
 	s.syncQuorum()
