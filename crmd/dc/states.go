@@ -44,6 +44,9 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 		switch s.joins.phase(n.Member) {
 		case join.Confirmed:
 			attrs[2][1] = "member"
+			if s.Record(n).Is(nodes.Stopping) {
+				return attrs // The node records that it is expected to be down.
+			}
 			return append(attrs, [2]string{"expected", "member"})
 		case join.Nacked:
 			attrs[2][1] = "banned"

@@ -141,5 +141,19 @@ func (l *Node) OnShutdown(from messaging.MemberID, s *wire.Shutdown) {
 	if s.To != l.Cfg.Self || from != l.DC {
 		return
 	}
+	if !l.leaving && !l.leavesResources() {
+		l.recordShutdown()
+	}
 	l.leave("the DC has stopped all resources of this node")
+}
+
+// recordShutdown records in the CIB that this node is expected to be down. The DC does that too, but it may fail or leave
+// first, and a later DC would then fence this node. The write applies only while the shutdown request exists, so that it
+// cannot affect the node's next join.
+func (l *Node) recordShutdown() {
+	l.ownWrite(cib.Request{
+		Op:    cib.OpModify,
+		XPath: "/cib/status/node_state[@id='" + l.uuid + "'][transient_attributes/*/nvpair[@name='shutdown']]",
+		Data:  document.Compact(document.New("node_state", "id", l.uuid, "expected", "down")),
+	}, nil)
 }
