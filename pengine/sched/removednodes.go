@@ -87,7 +87,7 @@ func (s *scheduler) warnAboutAbandonedResources() {
 		if len(ids) > 0 {
 			s.warnOfBlock("node " + n.Name + " has no configured connection, but still runs unmanaged resources (" +
 				strings.Join(ids, ", ") + "); a restart of the whole cluster would " + consequence +
-				", so first restore the connection or make them managed again")
+				", so restore the connection before you restart the cluster or manage them again")
 		}
 	}
 }

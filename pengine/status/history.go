@@ -379,6 +379,9 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 	if active && !n.Online && !n.Maintenance && r.Is(Managed) {
 		c.fenceLostNode(r, n)
 	}
+	if active && n.Maintenance && c.IsRunByQuorate() {
+		r.Clear(Managed) // Otherwise a failure would require a stop, and an offline node would be fenced for it.
+	}
 	seen := onFail
 	if n.Unclean && !c.mayRevokeFencing(n) {
 		onFail = OnFailIgnore
