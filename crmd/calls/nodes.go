@@ -25,11 +25,14 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	switch remote := b.Remote(ev.Node); {
 	case remote == "":
 	case len(b.Holders(remote)) > 0:
-		return fmt.Errorf("%w: remote node %s is connected: stop or delete its resource first", crmd.ErrInvalid, ev.Node)
+		return fmt.Errorf("%w: remote node %s is connected: delete its resource first", crmd.ErrInvalid, ev.Node)
 	case b.mayRunResources(remote) && b.Options.Bool("stonith-enabled"):
 		// The removal would delete the records that keep these resources from starting elsewhere.
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
+	case b.DefinesRemote(remote) && b.Options.Bool("stonith-enabled"):
+		// The node would remain, without the record that it is idle, and would be fenced.
+		return fmt.Errorf("%w: remote node %s is still configured: delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
 		return crmd.ErrNoDC

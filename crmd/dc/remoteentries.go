@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -23,6 +24,7 @@ func (s *nodeStates) syncRemoteEntries() {
 	if !s.Quorum.Quorate || s.DistrustsCIB() {
 		return
 	}
+	s.recordUnusedRemotes()
 	for _, name := range s.Remotes() {
 		kind := document.Get(s.NodeState(name), status.KindAttr)
 		switch {
@@ -34,6 +36,41 @@ func (s *nodeStates) syncRemoteEntries() {
 		case kind == "remote" && s.Options.Bool("stonith-enabled") && !s.IsRemoteIdle(name):
 			s.markRemote(name)
 		}
+	}
+}
+
+// recordUnusedRemotes records a new remote node as absent if its connection is disabled or has failed to start. The
+// scheduler already considers such a node idle, but only while it has no entry. Setting any attribute, such as standby,
+// creates an entry, and would get the node fenced.
+func (s *nodeStates) recordUnusedRemotes() {
+	var names []string
+	for _, name := range s.DefinedRemotes() {
+		if s.NodeEntry(name) == nil && s.NodeState(name) == nil {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 || !s.Options.Bool("stonith-enabled") || !s.Options.Bool("startup-fencing") {
+		return
+	}
+	c, err := status.Unpack(s.Root, status.Settings{Now: s.Now.Wall})
+	if err != nil {
+		return
+	}
+	for _, name := range names {
+		n := c.FindNode(name)
+		if !n.IsRemote() || n.Unclean || n.Online || n.Connection == nil {
+			continue
+		}
+		if n.Connection.NextRole != status.RoleStopped && !n.Connection.Is(status.ConnectFailed) {
+			continue
+		}
+		section := document.New("status")
+		section.AddChild(view.RemoteState(name, "in_ccm", "false", "absent", "true"))
+		s.writer.write("state of "+name, cib.Request{
+			Op:    cib.OpModify,
+			XPath: fmt.Sprintf("%s/status[not(node_state[@id='%s'])]", rootWithDC(s.UUID()), xpathSafe(name)),
+			Data:  document.Compact(section),
+		})
 	}
 }
 

@@ -27,6 +27,18 @@ func (c *Cluster) DefinesRemote(name string) bool {
 	return isConnection(resources, document.ChildWith(resources, "primitive", "id", name))
 }
 
+// DefinedRemotes returns the names for which [Cluster.DefinesRemote] is true.
+func (c *Cluster) DefinedRemotes() []string {
+	var names []string
+	resources := document.Section(c.Root, "resources")
+	for p := range document.Children(resources, "primitive") {
+		if isConnection(resources, p) {
+			names = append(names, document.ID(p))
+		}
+	}
+	return names
+}
+
 // InUseUpdate returns a request that sets [status.InUseAttr] for a remote node, and creates the node's entry if
 // necessary. The entry also gets the description, unless that is empty.
 func (c *Cluster) InUseUpdate(name, description string) cib.Request {
