@@ -26,7 +26,7 @@ func (c *Cluster) unpackNodes(nodes *etree.Element) {
 		score, _ := ParseScore(document.Get(e, "score"), 0)
 		n := c.createNode(id, document.Get(e, "uname"), document.Get(e, "type"), score)
 		if n == nil {
-			return
+			continue
 		}
 		c.applyStartupFencing(n)
 		c.unpackNodeAttrs(e, n, false)
