@@ -66,6 +66,9 @@ func (c *Core) ownVote() *wire.Vote {
 		Round: v.Election.Round(), Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started,
 		DC: c.dc != nil, Boot: v.Boot, BootID: v.Cfg.BootID, Fencing: c.ownRuns(),
 	}
+	if self := v.Peers.Find(v.Cfg.Self); self != nil && self.Name != "" {
+		vote.Name = self.Name // A reload may have renamed this node.
+	}
 	if v.Cfg.BootAge > 0 {
 		vote.BootAge = v.Cfg.BootAge + vote.Uptime
 	}
@@ -85,9 +88,7 @@ func (c *Core) ownVote() *wire.Vote {
 }
 
 func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
-	if n.Name == "" {
-		n.Name = vote.Name
-	}
+	c.learnName(n, vote)
 	if from == c.view.Member {
 		c.votedAfter = max(c.votedAfter, vote.Uptime)
 	}

@@ -189,7 +189,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 		return
 	}
 	had, known, isNewRing := v.Quorum.Quorate, v.HaveQuorum, v.Quorum.Ring != q.Ring
-	left, entered := v.Peers.SetView(q)
+	left, entered := c.setRingView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
 	if !known && v.Member != (messaging.MemberID{}) {

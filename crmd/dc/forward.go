@@ -112,3 +112,8 @@ func (d *Controller) TransitionLost(err error) {
 func (d *Controller) WriteDone(token step.Token, v cib.Version, err error) {
 	d.writer.writeDone(token, v, err)
 }
+
+// NamesChanged handles a change in which node IDs have which names.
+func (d *Controller) NamesChanged() {
+	d.states.markDirty()
+}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/beevik/etree"
 
@@ -24,9 +23,12 @@ import (
 
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
-// correctNodeIDs writes a corrected nodes section if that is necessary, and reports whether it did. The write applies
-// only to the configuration that it was computed from. A concurrent change causes another check.
+// correctNodeIDs begins the next correction of the node entries, and reports whether one was needed. New IDs apply
+// only to the configuration that they were computed from. A concurrent change causes another check.
 func (s *nodeStates) correctNodeIDs() bool {
+	if s.dropFormerRemotes() || s.moveDisplacedNodes() {
+		return true
+	}
 	section := document.Section(s.Root, "nodes")
 	known := identifiedNodes(s.Cluster)
 	if section == nil || !slices.ContainsFunc(known, func(n *peer.Node) bool { return isMislisted(section, n) }) {
@@ -50,7 +52,8 @@ func identifiedNodes(v *view.Cluster) []*peer.Node {
 			return true
 		}
 		for state := range document.Children(document.Section(v.Root, "status"), "node_state") {
-			if document.Get(state, "in_ccm") != "" && contradicts(state, n) {
+			isOwn := document.ID(state) == n.UUID() && describes(v, state, n)
+			if document.Get(state, "in_ccm") != "" && contradicts(state, n) && !isOwn {
 				return true
 			}
 		}
@@ -64,8 +67,25 @@ func contradicts(e *etree.Element, n *peer.Node) bool {
 	return document.Get(e, "type") != "remote" && (document.ID(e) == n.UUID()) != hasName(e, n)
 }
 
-func hasName(e *etree.Element, n *peer.Node) bool {
-	return strings.EqualFold(document.Get(e, "uname"), n.Name)
+// dropFormerRemotes removes the entry and state of each idle remote node that has since become a cluster node, and
+// reports whether there was one. Its attributes, including a shutdown request, would otherwise go to the wrong entry.
+func (s *nodeStates) dropFormerRemotes() bool {
+	found := false
+	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
+		if document.Get(entry, "type") != "remote" {
+			continue
+		}
+		id, n := document.ID(entry), s.Peers.ByName(document.Get(entry, "uname"))
+		if n == nil || !n.Online() || s.DefinesRemote(id) || s.Runs(id) || len(s.Holders(id)) > 0 {
+			continue
+		}
+		s.Log(step.Warn, "removing the entry of a remote node that has become a cluster node", "node", n.Name)
+		for _, path := range []string{"/status/node_state[@id='%s' and @remote_node]", "/configuration/nodes/node[@id='%s']"} {
+			s.writer.removeEntries("former remote node "+id, fmt.Sprintf(path, xpathSafe(id)), func(cib.Version, error) {})
+		}
+		found = true
+	}
+	return found
 }
 
 func isMislisted(section *etree.Element, n *peer.Node) bool {

@@ -108,9 +108,10 @@ func (s *nodeStates) syncNodeStates() {
 	}
 	s.setMissingTimer()
 	s.clearWatchdogs()
+	moves := displacedNodes(s.Cluster)
 	for _, n := range s.Peers.All() {
 		state := s.NodeState(n.UUID())
-		if n.Name == "" || (state == nil && !s.needsState(n) && s.written[n.ID] == "") {
+		if n.Name == "" || isMoving(moves, n.UUID()) || (state == nil && !s.needsState(n) && s.written[n.ID] == "") {
 			continue
 		}
 		attrs := s.desiredState(n)

@@ -38,7 +38,8 @@ type Node struct {
 	// Deprecated: The controller no longer sets this field.
 	Entered time.Duration
 
-	nameIsStored bool // Name comes from [Cache.NameAbsentNodes], and the ring has not confirmed it
+	listedName   string // the name in the nodelist; Name differs if the node has reported another one since
+	nameIsStored bool   // Name comes from [Cache.NameAbsentNodes], and the ring has not confirmed it
 
 	// The following fields serve only the deprecated methods.
 	reportedBoot, first string
@@ -159,8 +160,8 @@ func (c *Cache) SetView(v messaging.QuorumView) (left, entered []*Node) {
 	for _, vn := range v.Nodes {
 		n := c.Get(vn.ID)
 		n.Configured = true
-		if vn.Name != "" {
-			n.Name, n.nameIsStored = vn.Name, false
+		if vn.Name != "" && vn.Name != n.listedName {
+			n.Name, n.listedName, n.nameIsStored = vn.Name, vn.Name, false
 		}
 		member[vn.ID] = vn.Member
 	}

@@ -59,6 +59,9 @@ type Message struct {
 	Management   *Management   `codec:"management,omitempty" since:"3"`
 }
 
+// CurrentNameSince is the first version whose votes have the name that the sender has in its current nodelist.
+const CurrentNameSince = 3
+
 // RecallSince is the first version that has [FenceRecall].
 const RecallSince = 3
 
