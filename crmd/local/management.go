@@ -32,9 +32,10 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
 	l.Send(&wire.Message{Management: m})
 }
 
-// OnManagement records the DC's report of which of this node's resources are managed.
+// OnManagement records the DC's report of which of this node's resources are managed. A node that has begun to stop its
+// resources ignores later reports, because it is about to leave, and the other nodes will then start those resources.
 func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
-	if from == l.DC && m.To == l.Member {
+	if from == l.DC && m.To == l.Member && !l.withdrawing {
 		l.management = m
 	}
 }
