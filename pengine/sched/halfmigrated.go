@@ -142,3 +142,18 @@ func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	}
 	return flags
 }
+
+// awaitSourceStops delays the migration of a clone instance to a node on which an earlier migration of the same clone
+// still needs its final stop. The agent cannot tell anonymous instances apart, so that stop would end the new instance.
+func (s *scheduler) awaitSourceStops() {
+	for _, stop := range s.actions {
+		if !stop.is(migrationAbort) || stop.rsc == nil || !stop.rsc.top().isAnonymousClone() || !s.c.IsRunByQuorate() {
+			continue
+		}
+		for _, other := range stop.rsc.top().primitives() {
+			if other.node() == stop.node {
+				s.holdUntil(stop, other.findTask(taskMigrateTo, nil, false))
+			}
+		}
+	}
+}

@@ -125,6 +125,7 @@ func runStages(
 		s.awaitHiddenDependents,
 		s.awaitRemotePrerequisites,
 		s.probeBeforeStoppingDependents,
+		s.awaitSourceStops,
 		s.keepRemovedNodesKnown,
 		s.probeBeforeStartupFencing,
 		s.postponeStartupFencing,
