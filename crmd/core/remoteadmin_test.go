@@ -82,15 +82,3 @@ func TestRemoteNodeInMaintenanceMayStopItsDaemonAfterAFailure(t *testing.T) {
 		c.wantFencings("far", 0)
 	})
 }
-
-func TestColdStartWithAllResourcesStoppedFencesNoRemoteNode(t *testing.T) {
-	withControl(t, "stop-all-resources", func(t *testing.T, stopped bool) {
-		c := withEditedRemotes(t)
-		if stopped {
-			c.setClusterOption("stop-all-resources", "true")
-		}
-		c.runFor(time.Minute)
-		c.powerCycleClusterNodes()
-		c.wantFencings("far", 0)
-	})
-}

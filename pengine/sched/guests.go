@@ -225,12 +225,14 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 }
 
 // activations returns the actions that would give a primitive a role that it does not have yet. These
-// are its starts if it is inactive, and its promotions if it is not promoted.
+// are its starts if it is inactive, and its promotions if it is not promoted. A failed resource counts
+// as neither, because a failed probe makes it look active on a node where it may never have run.
 func (r *rsc) activations() (actions []*action) {
-	if len(r.ActiveOn) == 0 {
+	inDoubt := r.Is(status.Failed) && r.s.c.IsRunByQuorate()
+	if len(r.ActiveOn) == 0 || inDoubt {
 		actions = r.findTask(taskStart, nil, false)
 	}
-	if r.Role != status.RolePromoted {
+	if r.Role != status.RolePromoted || inDoubt {
 		actions = append(actions, r.findTask(taskPromote, nil, false)...)
 	}
 	return actions

@@ -27,11 +27,11 @@ func (s *scheduler) probeBeforeStartupFencing() {
 }
 
 // postponeStartupFencing removes the fencing of a remote node whose history was lost, if no cluster node is available to
-// connect it and no action has to wait for the fencing. That happens if the cluster starts with all nodes in standby or
-// with stop-all-resources, or is stopped right after its start. Nothing suggests that the remote node is faulty, and it
-// will be probed once it is connected. It stays unclean until then.
+// connect it and no action has to wait for the fencing. That happens if the cluster starts with all nodes in standby, or
+// is stopped right after its start. Nothing suggests that the remote node is faulty, and it will be probed once it is
+// connected. It stays unclean until then.
 func (s *scheduler) postponeStartupFencing() {
-	if !s.c.Options.StopAll && slices.ContainsFunc(s.nodes, func(n *node) bool { return !n.Remote && isAvailable(n) }) {
+	if slices.ContainsFunc(s.nodes, func(n *node) bool { return !n.Remote && isAvailable(n) }) {
 		return
 	}
 	for _, n := range s.nodes {
