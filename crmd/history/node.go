@@ -338,13 +338,15 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 }
 
 // restoreResult adds an operation result to the history. If an old operation record describes the
-// same execution, restoreResult keeps that record instead of the newly built one.
+// same execution, restoreResult keeps that record instead of the newly built one. The exception is a record
+// that lacks the promoted role, because an older release loses the role when it records a reload.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return
 	}
 	for _, e := range n.Add(res, OriginRefresh, nil) {
-		if was := old[document.ID(e)]; was != nil && sameRun(was, e) {
+		was := old[document.ID(e)]
+		if was != nil && sameRun(was, e) && (MayBePromoted(was) || !MayBePromoted(e)) {
 			n.resources[res.Op.Resource].Records[document.ID(e)] = document.Clone(was)
 		}
 	}

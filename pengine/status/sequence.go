@@ -108,6 +108,10 @@ func StartedWith(op *etree.Element) *etree.Element {
 			document.Set(start, name, v)
 		}
 	}
+	if document.Get(start, "op-restart-digest") != "" {
+		// An empty list means that no parameter needs a restart, whereas a missing list means that all do.
+		document.Set(start, "op-force-restart", document.Get(start, "op-force-restart"))
+	}
 	return start
 }
 

@@ -54,7 +54,8 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	all, has := n.Attrs["#digests-all"]
 	switch {
 	case r.Disabled() && c.IsRunByQuorate():
-		d.Summary, d.SecureSummary = agent+"disabled", agent+"disabled"
+		// An older release looks for the summary as a substring, so it sees no change.
+		d.Summary, d.SecureSummary = d.Summary+":disabled", d.SecureSummary+":disabled"
 	case !has:
 		d.Result = DigestUnknown
 	case r.isInSummaries(all, d.All):
