@@ -109,7 +109,7 @@
 // not start a resource unless it is being fenced (G1). An unfencing must not restart a resource on a
 // machine against which no storage device has run (G3). A fencing level needs a cause only when it begins.
 //
-// The generators cannot avoid three of the known limits in docs/operations/limits.md. A run that
+// The generators cannot avoid six of the known limits in docs/operations/limits.md. A run that
 // reaches one of them fails, and [Failure.Limit] names the limit. The tests of random seeds count those
 // runs and do not fail because of them.
 //

@@ -20,6 +20,8 @@ const (
 	limitRestartInSplit      = "a node is unfenced again if its controller restarts between a split and its next join"
 	limitSurplusInstance     = "a healthy clone instance can restart if a node that was cut off returns with a surplus instance"
 	limitSecondFencing       = "a fencing that uses storage or several devices is repeated if partitions merge meanwhile"
+	limitUnrecordedFencing   = "a node is fenced again if quorum is lost before its fencing is recorded"
+	limitLostShutdown        = "a node that shut down is fenced if the status section is lost with replaced disks"
 )
 
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
@@ -73,6 +75,18 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() && showsFencingFailure(by, target, "may have rejoined another partition") {
 		return limitSecondFencing
+	}
+	// The other limits apply only if a controller depends on the CIB to learn that the node is down.
+	st := &target.fencingStatus
+	if !slices.ContainsFunc(controllersOf(by.bus), func(c *controller) bool { return !slices.Contains(st.knownDownBy, c) }) {
+		return ""
+	}
+	lostQuorum := func(c *controller) bool { return c.knowledge.inquorate || c.knowledge.inquorateAt > st.downSince }
+	switch {
+	case st.downBy != orderlyShutdown && slices.ContainsFunc(st.knownDownBy, lostQuorum):
+		return limitUnrecordedFencing
+	case st.downBy == orderlyShutdown && target.disk.replaced:
+		return limitLostShutdown
 	}
 	return ""
 }
