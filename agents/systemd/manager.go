@@ -24,11 +24,11 @@ type unit struct {
 	stale       bool     // the unit's files have changed since systemd loaded them
 	hasJob      bool     // a job is queued or running
 	abandoned   bool     // the unit is not active, but processes that systemd should have ended still run
+	service     service  // set only for a service that is active or has failed
 	// The remaining fields are set only if the unit is not active.
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
 	stoppingPart string   // name of a dependent (PartOf=) unit that is still stopping
-	stopFailed   bool     // see hasFailedStop
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -102,7 +102,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	if err := conn.readSurvivors(ctx, name, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot list the processes of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
-	if u.stopFailed, err = conn.hasFailedStop(ctx, name, p); err != nil {
+	if err := conn.readService(ctx, name, p, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if u.active == "inactive" || u.active == "failed" {
@@ -111,29 +111,6 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 		}
 	}
 	return u, nil
-}
-
-// hasFailedStop reports whether a unit is a oneshot service whose stop command has failed. The last argument holds the
-// unit's properties. Such a service may still be in effect, because it has no main process that systemd could kill.
-//
-// After its start has succeeded, a oneshot service has no command left that could fail, except those of the stop. A
-// failure is therefore attributed to ExecStop=, unless the [stopTracker] has seen those commands succeed.
-//
-// Each attempt to start a unit begins with a check of its conditions. The attempt can then fail without the unit ever
-// becoming "activating", for example if an EnvironmentFile= is missing.
-func (c *connection) hasFailedStop(ctx context.Context, name string, properties map[string]any) (bool, error) {
-	attempted, _ := properties["ConditionTimestampMonotonic"].(uint64)
-	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
-	started, _ := properties["ActiveEnterTimestampMonotonic"].(uint64)
-	if filepath.Ext(name) != ".service" || properties["ActiveState"] != "failed" || started < max(attempted, began) {
-		return false, nil
-	}
-	if id, _ := properties["Id"].(string); c.stops.hasSucceeded(id, started) {
-		return false, nil
-	}
-	p, err := c.GetUnitTypePropertiesContext(ctx, name, "Service")
-	commands, _ := p["ExecStop"].([][]any)
-	return p["Type"] == "oneshot" && len(commands) > 0 && p["Result"] != "oom-kill", err
 }
 
 // typesWithProcesses maps the suffixes of the units that run processes to their D-Bus interfaces.
@@ -166,11 +143,7 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 	if group, _ := p["ControlGroup"].(string); err != nil || group == "" {
 		return err
 	}
-	var processes []process
-	err = c.manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.GetUnitProcesses", 0, name).Store(&processes)
-	if answer, ok := errors.AsType[dbus.Error](err); ok && answer.Name == "org.freedesktop.systemd1.NoSuchUnit" {
-		return nil // The last process has just exited, and systemd has unloaded the unit.
-	}
+	processes, err := c.processes(ctx, name)
 	for _, q := range processes {
 		// A surviving main process means that the service is still running, whatever the kill mode.
 		// ExecMainCode stays 0 until systemd sees the main process exit.
@@ -179,6 +152,22 @@ func (c *connection) readSurvivors(ctx context.Context, name string, u *unit) er
 		u.survivors = append(u.survivors, q.PID)
 	}
 	return err
+}
+
+// processes returns the processes of a unit.
+func (c *connection) processes(ctx context.Context, name string) ([]process, error) {
+	var processes []process
+	err := c.manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.GetUnitProcesses", 0, name).Store(&processes)
+	if isSystemdError(err, "NoSuchUnit") {
+		return nil, nil // The last process has just exited, and systemd has unloaded the unit.
+	}
+	return processes, err
+}
+
+// isSystemdError reports whether systemd has answered with the named error.
+func isSystemdError(err error, name string) bool {
+	answer, ok := errors.AsType[dbus.Error](err)
+	return ok && answer.Name == "org.freedesktop.systemd1."+name
 }
 
 // jobPollInterval is how often to check whether a job has finished, in case its completion

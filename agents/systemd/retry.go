@@ -59,7 +59,7 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	}
 	switch action {
 	case "stop":
-		return isStopped(u) && !u.stopFailed
+		return isStopped(u) && !c.hasFailedStop(name, u)
 	case "start", "monitor", "status":
 		return isActive(u) && !u.hasJob
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,6 +22,8 @@ import (
 var ErrNotFound = errors.New("systemd: no such unit")
 
 var errAbandoned = errors.New("the unit is not active, but its processes are still running")
+
+var errReloading = errors.New("the unit is still reloading")
 
 var errPartStopping = errors.New("a dependent (PartOf=) unit is still stopping")
 
@@ -42,12 +43,16 @@ type Config struct {
 	Log   *slog.Logger
 	// DropInDir is the directory for drop-in files. The default is /run/systemd/system.
 	DropInDir string
+	// StateDir is the directory for the records of services that must outlast this process. If it is empty,
+	// the records are kept only in memory.
+	StateDir string
 }
 
 // A Class manages systemd units. It is safe for concurrent use.
 type Class struct {
-	cfg Config
-	mgr manager
+	cfg         Config
+	mgr         manager
+	activations *activationStore
 }
 
 // New returns a Class, which connects to systemd on first use.
@@ -55,7 +60,7 @@ func New(cfg Config) *Class {
 	if cfg.DropInDir == "" {
 		cfg.DropInDir = "/run/systemd/system"
 	}
-	return &Class{cfg: cfg, mgr: newBus()}
+	return &Class{cfg: cfg, mgr: newBus(), activations: &activationStore{dir: cfg.StateDir, records: map[string]activation{}}}
 }
 
 // suffixes lists the unit types. The types that can be resources come first.
@@ -132,6 +137,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if isExecError(r) && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.hasSucceeded(parent, req.Action, name) {
 		r = agents.Result{}
 	}
+	if req.Action == "stop" && isSuccess(r) {
+		c.activations.forget(name)
+	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {
 	case !isExecError(r):
@@ -150,13 +158,15 @@ func causeOfTimeout(reason string) string {
 	if strings.HasPrefix(reason, errPartStopping.Error()) {
 		return ": " + reason
 	}
-	for _, cause := range []error{errReplyLost, errAbandoned} {
+	for _, cause := range []error{errReplyLost, errAbandoned, errReloading} {
 		if strings.Contains(reason, cause.Error()) {
 			return ": " + cause.Error()
 		}
 	}
 	return ""
 }
+
+func isSuccess(r agents.Result) bool { return r.Status == agents.StatusDone && r.Exit == agents.OK }
 
 func isExecError(r agents.Result) bool { return r.Status == agents.StatusError }
 
@@ -206,75 +216,20 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if !isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
+	c.activations.observe(name, u, false)
 	return agents.Result{}
-}
-
-func (c *Class) stop(ctx context.Context, name string) agents.Result {
-	u, err := c.unitState(ctx, name)
-	if err != nil {
-		return errorResult("stop", err)
-	}
-	if isMissing(u) && isStopped(u) {
-		c.removeDropIn(ctx, name)
-		return agents.Result{}
-	}
-	clusterStopping := slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
-		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
-		return err == nil && leaving
-	})
-	if clusterStopping {
-		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
-		// and that service is waiting for this unit to stop. But the drop-in tells systemd to stop
-		// this unit only after the cluster's service has stopped.
-		c.removeDropIn(ctx, name)()
-	} else {
-		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
-		// reload that follows, so do not wait for it.
-		defer func() { c.removeDropIn(ctx, name) }()
-	}
-	result, err := c.runJob(ctx, "stop", name)
-	if err != nil {
-		return errorResult("stop", err)
-	}
-	if u, err = c.waitUntilSettled(ctx, name); err != nil {
-		return errorResult("stop", err)
-	}
-	if isActive(u) {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
-	}
-	if u.stopFailed {
-		return agents.Failed(agents.GenericError, agents.StatusDone,
-			"systemd unit %s may still be active because its stop command failed or was not seen to succeed; "+
-				"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
-	}
-	if u.active == "failed" {
-		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)
-	}
-	if len(u.survivors) > 0 {
-		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
-		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
-			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
-	}
-	c.warnOfTriggers(ctx, name, u.triggers)
-	return agents.Result{}
-}
-
-// warnOfTriggers logs a warning for each active unit that can start a stopped unit again. Those units are not stopped,
-// because they may be resources themselves, and other services may require them.
-func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
-	for _, trigger := range triggers {
-		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
-			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; let the cluster stop that unit too",
-				"unit", name, "trigger", trigger)
-		}
-	}
 }
 
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	u, err := c.waitUntilSettled(ctx, name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return errorResult("monitor", err)
+	}
+	a := c.activations.observe(name, u, false)
+	switch {
+	case a.StopRequested && c.hasFailedStop(name, u):
+		// The state "failed" alone is not enough, because a successful stop can leave that state too.
+		return failedStopResult(name)
 	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)
 	case isStopped(u):
@@ -353,66 +308,4 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names), nil
-}
-
-const (
-	dropInName = "50-pacemaker.conf"
-	// managerUnits are the cluster's own systemd units. The drop-in of a resource's unit
-	// names them in Before=.
-	managerUnits = "pacemaker.service pacemaker_remote.service"
-)
-
-// dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting
-// a service on its own, and from stopping the unit at shutdown before the cluster has
-// stopped it.
-func dropInText(name string) string {
-	title, service := strings.CutSuffix(name, ".service")
-	if strings.HasSuffix(title, "\\") {
-		title = name // a trailing backslash would continue the line
-	}
-	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnits + "\n"
-	if service {
-		text += "\n[Service]\nRestart=no\n"
-	}
-	return text
-}
-
-// installDropIn writes a unit's drop-in and makes systemd load it.
-func (c *Class) installDropIn(ctx context.Context, name string) error {
-	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	path, text := filepath.Join(dir, dropInName), dropInText(name)
-	if old, err := os.ReadFile(path); err != nil || string(old) != text {
-		if err := errors.Join(
-			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),
-			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // set the permissions regardless of the umask
-		); err != nil {
-			return fmt.Errorf("systemd: %w", err)
-		}
-	}
-	u, err := c.unitState(ctx, name)
-	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
-		return nil // systemd already has the drop-in, so skip the slow daemon reload
-	}
-	return c.reload(ctx)
-}
-
-// removeDropIn deletes a unit's drop-in file and reloads systemd in the background. The
-// drop-in stays in effect until the reload finishes, which is usually harmless. The
-// returned function waits for the reload.
-func (c *Class) removeDropIn(ctx context.Context, name string) (wait func()) {
-	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	if err := os.Remove(filepath.Join(dir, dropInName)); err != nil {
-		return func() {}
-	}
-	_ = os.Remove(dir) // succeeds only if the directory is empty
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer cancel()
-		if err := c.reload(ctx); err != nil {
-			c.cfg.Log.Warn("cannot reload systemd", "error", err)
-		}
-	}()
-	return func() { <-done }
 }

@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	dropInName = "50-pacemaker.conf"
+	// managerUnits are the cluster's own systemd units. The drop-in of a resource's unit
+	// names them in Before=.
+	managerUnits = "pacemaker.service pacemaker_remote.service"
+)
+
+// dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting
+// a service on its own, and from stopping the unit at shutdown before the cluster has
+// stopped it.
+func dropInText(name string) string {
+	title, service := strings.CutSuffix(name, ".service")
+	if strings.HasSuffix(title, "\\") {
+		title = name // a trailing backslash would continue the line
+	}
+	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnits + "\n"
+	if service {
+		text += "\n[Service]\nRestart=no\n"
+	}
+	return text
+}
+
+// installDropIn writes a unit's drop-in and makes systemd load it.
+func (c *Class) installDropIn(ctx context.Context, name string) error {
+	dir := filepath.Join(c.cfg.DropInDir, name+".d")
+	path, text := filepath.Join(dir, dropInName), dropInText(name)
+	if old, err := os.ReadFile(path); err != nil || string(old) != text {
+		if err := errors.Join(
+			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),
+			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // set the permissions regardless of the umask
+		); err != nil {
+			return fmt.Errorf("systemd: %w", err)
+		}
+	}
+	u, err := c.unitState(ctx, name)
+	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
+		return nil // systemd already has the drop-in, so skip the slow daemon reload
+	}
+	return c.reload(ctx)
+}
+
+// removeDropIn deletes a unit's drop-in file and reloads systemd in the background. The
+// drop-in stays in effect until the reload finishes, which is usually harmless. The
+// returned function waits for the reload.
+func (c *Class) removeDropIn(ctx context.Context, name string) (wait func()) {
+	dir := filepath.Join(c.cfg.DropInDir, name+".d")
+	if err := os.Remove(filepath.Join(dir, dropInName)); err != nil {
+		return func() {}
+	}
+	_ = os.Remove(dir) // succeeds only if the directory is empty
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer cancel()
+		if err := c.reload(ctx); err != nil {
+			c.cfg.Log.Warn("cannot reload systemd", "error", err)
+		}
+	}()
+	return func() { <-done }
+}

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+)
+
+// A service holds the properties that show whether a service depends on its ExecStop= commands.
+type service struct {
+	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
+	oneshot        bool
+	remains        bool // RemainAfterExit=yes
+	hasStopCommand bool
+	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
+	// stopUnproven is set if the service has failed after a successful start, and its ExecStop= commands
+	// were not seen to succeed.
+	stopUnproven bool
+}
+
+// maxSetupTime is how long a main process can run and still count as a setup command rather than a daemon.
+const maxSetupTime = time.Minute
+
+// readService fills in u.service. The properties are those of the unit.
+func (c *connection) readService(ctx context.Context, name string, properties map[string]any, u *unit) error {
+	if filepath.Ext(name) != ".service" || !isActive(*u) && u.active != "failed" {
+		return nil
+	}
+	p, err := c.GetUnitTypePropertiesContext(ctx, name, "Service")
+	if err != nil {
+		return err
+	}
+	s := &u.service
+	commands, _ := p["ExecStop"].([][]any)
+	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
+	s.remains, _ = p["RemainAfterExit"].(bool)
+	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands) > 0
+	switch {
+	case u.active == "failed":
+		id, _ := properties["Id"].(string)
+		s.stopUnproven = s.hasStopCommand && hasStarted(properties) && p["Result"] != "oom-kill" &&
+			!c.stops.hasSucceeded(id, s.activated)
+		// systemd neither knows nor kills the daemon of an init script, so any survivor may be that daemon.
+		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {
+			u.abandoned = true
+		}
+	case u.active == "active" && !s.oneshot && (s.remains || u.sub == "exited"):
+		processes, err := c.processes(ctx, name)
+		s.hasDaemon = showsDaemon(p, len(processes))
+		return err
+	}
+	return nil
+}
+
+// hasStarted reports whether the last attempt to start a unit succeeded. Each attempt begins with a check of the
+// unit's conditions. It can then fail without the unit ever becoming "activating", for example if an
+// EnvironmentFile= is missing.
+func hasStarted(properties map[string]any) bool {
+	attempted, _ := properties["ConditionTimestampMonotonic"].(uint64)
+	began, _ := properties["InactiveExitTimestampMonotonic"].(uint64)
+	started, _ := properties["ActiveEnterTimestampMonotonic"].(uint64)
+	return started >= max(attempted, began)
+}
+
+// showsDaemon reports whether an active service has or had a daemon, given its properties and its number of processes.
+func showsDaemon(p map[string]any, processes int) bool {
+	if pid, _ := p["MainPID"].(uint32); pid != 0 {
+		// Services of these types are active while a setup command is still running.
+		return p["Type"] != "simple" && p["Type"] != "exec" && p["Type"] != "idle"
+	}
+	began, _ := p["ExecMainStartTimestampMonotonic"].(uint64)
+	ended, _ := p["ExecMainExitTimestampMonotonic"].(uint64)
+	return processes > 0 || ended > began+uint64(maxSetupTime/time.Microsecond)
+}

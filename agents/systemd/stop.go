@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+func (c *Class) stop(ctx context.Context, name string) agents.Result {
+	u, err := c.awaitReload(ctx, name)
+	if err != nil {
+		return errorResult("stop", err)
+	}
+	if isMissing(u) && isStopped(u) {
+		c.removeDropIn(ctx, name)
+		return agents.Result{}
+	}
+	a := c.activations.observe(name, u, true)
+	if isActive(u) && a.needsStopCommand() && !u.service.hasStopCommand {
+		// The unit is left active, so that probes find it and a later stop can still run the command.
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, u.load)
+	}
+	clusterStopping := slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
+		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
+		return err == nil && leaving
+	})
+	if clusterStopping {
+		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
+		// and that service is waiting for this unit to stop. But the drop-in tells systemd to stop
+		// this unit only after the cluster's service has stopped.
+		c.removeDropIn(ctx, name)()
+	} else {
+		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
+		// reload that follows, so do not wait for it.
+		defer func() { c.removeDropIn(ctx, name) }()
+	}
+	result, err := c.runJob(ctx, "stop", name)
+	if err != nil {
+		return errorResult("stop", err)
+	}
+	return c.checkStopped(ctx, name, result)
+}
+
+// checkStopped returns the result of a stop whose job has ended with the given result.
+func (c *Class) checkStopped(ctx context.Context, name, result string) agents.Result {
+	u, err := c.waitUntilSettled(ctx, name)
+	if err != nil {
+		return errorResult("stop", err)
+	}
+	if isActive(u) {
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
+	}
+	if c.hasFailedStop(name, u) {
+		return failedStopResult(name)
+	}
+	if u.active == "failed" {
+		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)
+	}
+	if len(u.survivors) > 0 {
+		// Units such as sshd and libvirtd leave processes running on purpose, so only log a warning.
+		c.cfg.Log.Warn("the unit has stopped, but its kill mode has left processes running while the resource may start elsewhere",
+			"unit", name, "setting", "KillMode="+u.killMode, "pids", u.survivors)
+	}
+	c.warnOfTriggers(ctx, name, u.triggers)
+	return agents.Result{}
+}
+
+// warnOfTriggers logs a warning for each active unit that can start a stopped unit again. Those units are not stopped,
+// because they may be resources themselves, and other services may require them.
+func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []string) {
+	for _, trigger := range triggers {
+		if u, err := c.mgr.unit(ctx, trigger); err == nil && isActive(u) {
+			c.cfg.Log.Warn("the unit has stopped, but another unit can start it again; let the cluster stop that unit too",
+				"unit", name, "trigger", trigger)
+		}
+	}
+}
+
+// awaitReload waits for the reload of a service to end, because systemd skips ExecStop= if it interrupts a reload.
+// If a signal can stop the service too, the wait ends after half of the timeout.
+func (c *Class) awaitReload(ctx context.Context, name string) (unit, error) {
+	limit := halfway(ctx)
+	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
+		u, err := c.unitState(ctx, name)
+		if err != nil || u.active != "reloading" || !u.service.hasStopCommand {
+			return u, err
+		}
+		if time.Now().After(limit) && !c.activations.observe(name, u, false).needsStopCommand() {
+			return u, nil
+		}
+		if !c.pause(ctx, wait) {
+			return u, errReloading
+		}
+	}
+}
+
+// halfway returns the time halfway between now and the deadline of ctx, which must have one.
+func halfway(ctx context.Context) time.Time {
+	deadline, _ := ctx.Deadline()
+	return deadline.Add(-time.Until(deadline) / 2)
+}
+
+// hasFailedStop reports whether a unit may still be in effect after a stop, because it depends on stop commands
+// that were not seen to succeed.
+func (c *Class) hasFailedStop(name string, u unit) bool {
+	return u.service.stopUnproven && c.activations.observe(name, u, true).needsStopCommand()
+}
+
+func failedStopResult(name string) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s may still be active because its stop command failed or was not seen to succeed; "+
+			"make sure that it is down, and then run systemctl reset-failed and a cleanup", name)
+}
