@@ -28,7 +28,7 @@ type unit struct {
 	// The remaining fields are set only if the unit is not active.
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
-	stoppingPart string   // name of a dependent (PartOf=) unit that is still stopping
+	stoppingPart string   // name of a dependent unit that is still stopping
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -42,13 +42,21 @@ type manager interface {
 	busy(ctx context.Context, name string) (bool, error)
 	reload(ctx context.Context) error
 	files(ctx context.Context) ([]string, error)
+	// hold creates the hold unit of an active unit, if it needs one. unhold removes the hold unit, if there is one.
+	hold(ctx context.Context, name string) error
+	unhold(ctx context.Context, name string) error
+	// stopJobs returns the jobs that matter to the stop of a unit. It returns none unless the cluster is shutting down.
+	stopJobs(ctx context.Context, name string) (jobGraph, error)
+	// expedite makes the stop job of a unit run without waiting for other jobs.
+	expedite(ctx context.Context, name string) error
 }
 
 // bus implements manager over D-Bus. It connects on first use and reconnects after a
 // failure.
 type bus struct {
-	lock chan struct{} // guards conn; a channel, so that waiting can be canceled
-	conn *connection
+	lock      chan struct{} // guards conn; a channel, so that waiting can be canceled
+	conn      *connection
+	resources resourceSet
 }
 
 func newBus() *bus { return &bus{lock: make(chan struct{}, 1)} }
@@ -106,8 +114,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if u.active == "inactive" || u.active == "failed" {
-		if u.stoppingPart, err = conn.stoppingPart(ctx, partsOf(p)); err != nil {
-			return unit{}, fmt.Errorf("systemd: cannot read the PartOf= units of %s: %w", name, conn.wrapIfReplyLost(err))
+		if u.stoppingPart, err = conn.stoppingPart(ctx, p, &b.resources); err != nil {
+			return unit{}, fmt.Errorf("systemd: cannot read the dependent units of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}
 	return u, nil

@@ -5,15 +5,18 @@ package systemd
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
 // A target or a unit such as postgresql.service may have no processes of its own. The work is done by its
 // "parts", which are the units that name it in PartOf=. When the unit is stopped, systemd stops its parts
-// too, but reports the stop job as done without waiting for them.
+// too, but reports the stop job as done without waiting for them. The same holds for its other "dependents",
+// which name it in BindsTo=, Requires= or Requisite=.
 
 // partsOf returns the names of a unit's direct parts, given the unit's properties.
 func partsOf(properties map[string]any) []string {
@@ -22,25 +25,95 @@ func partsOf(properties map[string]any) []string {
 	return slices.Concat(parts, others)
 }
 
-// stoppingPart returns the name of a dependent (PartOf=) unit that has not fully stopped, or "" if there is
-// none. That is a unit that is still stopping, or whose processes survived its stop. The search covers the
-// given units and, recursively, their own parts.
-func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, error) {
-	if len(parts) == 0 {
-		return "", nil
-	}
-	for i := 0; i < len(parts); i++ {
-		p, err := c.GetUnitPropertiesContext(ctx, parts[i])
-		if err != nil {
-			return "", err
+// walk visits the given units and, recursively, the units that next returns. It returns the names of all of them.
+func walk(names []string, next func(name string) ([]string, error)) ([]string, error) {
+	var visited []string
+	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
+		if slices.Contains(visited, queue[0]) {
+			continue
 		}
-		parts = append(parts, slices.DeleteFunc(partsOf(p), func(name string) bool { return slices.Contains(parts, name) })...)
+		visited = append(visited, queue[0])
+		more, err := next(queue[0])
+		if err != nil {
+			return nil, err
+		}
+		queue = append(queue, more...)
 	}
-	states, err := c.ListUnitsByNamesContext(ctx, slices.Concat(parts, strings.Fields(managerUnits)))
+	return visited, nil
+}
+
+// allParts returns the direct and indirect parts of a unit, given the unit's properties.
+func (c *connection) allParts(ctx context.Context, properties map[string]any) ([]string, error) {
+	return walk(partsOf(properties), func(name string) ([]string, error) {
+		p, err := c.GetUnitPropertiesContext(ctx, name)
+		return partsOf(p), err
+	})
+}
+
+// dependentsOf returns the units to which systemd passes on the stop of a unit, given the unit's properties. It omits
+// the targets that merely require the unit, because a target such as local-fs.target stands for much of the machine.
+func dependentsOf(properties map[string]any) []string {
+	var names []string
+	for _, property := range []string{"BoundBy", "RequiredBy", "RequisiteOf"} {
+		list, _ := properties[property].([]string)
+		names = append(names, list...)
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, ".target") })
+	return slices.DeleteFunc(append(names, partsOf(properties)...), isClusterUnit)
+}
+
+// allDependents returns the direct and indirect dependents of a unit, given the unit's properties. It omits other
+// resources, because each has its own stop action, timeout and place in the cluster's order.
+func (c *connection) allDependents(ctx context.Context, properties map[string]any, resources *resourceSet) ([]string, error) {
+	var dependents []string
+	_, err := walk(dependentsOf(properties), func(name string) ([]string, error) {
+		p, err := c.GetUnitPropertiesContext(ctx, name)
+		if err != nil || resources.contains(p) {
+			return nil, err
+		}
+		dependents = append(dependents, name)
+		return dependentsOf(p), nil
+	})
+	return dependents, err
+}
+
+// A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped.
+type resourceSet struct{ sync.Map }
+
+// contains reports whether the unit with the given properties is a resource. The drop-in identifies a resource that
+// an earlier process has started.
+func (s *resourceSet) contains(properties map[string]any) bool {
+	names, _ := properties["Names"].([]string)
+	for _, name := range names {
+		if _, ok := s.Load(name); ok {
+			return true
+		}
+	}
+	dropIns, _ := properties["DropInPaths"].([]string)
+	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
+}
+
+// stoppingPart returns the name of a part or other dependent that is still stopping, or of a part whose processes
+// survived its stop. It returns "" if the unit with the given properties has neither.
+func (c *connection) stoppingPart(ctx context.Context, properties map[string]any, resources *resourceSet) (string, error) {
+	parts, err := c.allParts(ctx, properties)
+	if err != nil {
+		return "", err
+	}
+	dependents, err := c.allDependents(ctx, properties, resources)
+	if err != nil || len(parts)+len(dependents) == 0 {
+		return "", err
+	}
+	names := slices.Concat(parts, dependents, strings.Fields(managerUnits))
+	slices.Sort(names)
+	states, err := c.ListUnitsByNamesContext(ctx, slices.Compact(names))
 	if name := firstStopping(states); name != "" || err != nil {
 		return name, err
 	}
-	for _, s := range slices.DeleteFunc(states, isManager) {
+	for _, s := range states {
+		if isManager(s) || !slices.Contains(parts, s.Name) {
+			continue
+		}
 		u := unit{load: s.LoadState, active: s.ActiveState}
 		if err := c.readSurvivors(ctx, s.Name, &u); err != nil || u.abandoned {
 			return s.Name, err
@@ -52,7 +125,7 @@ func (c *connection) stoppingPart(ctx context.Context, parts []string) (string, 
 // isManager reports whether s describes one of the cluster's own units.
 func isManager(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
 
-// firstStopping returns the name of the first dependent (PartOf=) unit that is stopping, or "". The
+// firstStopping returns the name of the first dependent unit that is stopping, or "". The
 // argument also contains the states of the cluster's own units. If one of those has a job, the cluster may
 // be shutting down. Queued stop jobs are then ignored, because they may be waiting for that shutdown to
 // finish.

@@ -19,6 +19,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	}
 	if isMissing(u) && isStopped(u) {
 		c.removeDropIn(ctx, name)
+		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
 	}
 	a := c.activations.observe(name, u, true)
@@ -41,7 +42,11 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		// reload that follows, so do not wait for it.
 		defer func() { c.removeDropIn(ctx, name) }()
 	}
-	result, err := c.runJob(ctx, "stop", name)
+	var result string
+	c.superviseStop(ctx, name, func() bool {
+		result, err = c.runJob(ctx, "stop", name)
+		return err == nil
+	})
 	if err != nil {
 		return errorResult("stop", err)
 	}

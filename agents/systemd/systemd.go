@@ -25,7 +25,7 @@ var errAbandoned = errors.New("the unit is not active, but its processes are sti
 
 var errReloading = errors.New("the unit is still reloading")
 
-var errPartStopping = errors.New("a dependent (PartOf=) unit is still stopping")
+var errPartStopping = errors.New("a dependent unit is still stopping")
 
 const (
 	// queryTimeout limits a request that has no timeout of its own.
@@ -53,6 +53,7 @@ type Class struct {
 	cfg         Config
 	mgr         manager
 	activations *activationStore
+	resources   *resourceSet
 }
 
 // New returns a Class, which connects to systemd on first use.
@@ -60,7 +61,13 @@ func New(cfg Config) *Class {
 	if cfg.DropInDir == "" {
 		cfg.DropInDir = "/run/systemd/system"
 	}
-	return &Class{cfg: cfg, mgr: newBus(), activations: &activationStore{dir: cfg.StateDir, records: map[string]activation{}}}
+	b := newBus()
+	return &Class{
+		cfg:         cfg,
+		mgr:         b,
+		activations: &activationStore{dir: cfg.StateDir, records: map[string]activation{}},
+		resources:   &b.resources,
+	}
 }
 
 // suffixes lists the unit types. The types that can be resources come first.
@@ -116,10 +123,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		return agents.NoSuchName(req.Action, "%q is not a valid name for a runnable unit", name)
 	}
 	began := c.cfg.Clock.Wall()
-	timeout := req.Timeout
-	if timeout <= 0 {
-		timeout = 100 * time.Second
-	}
+	timeout := timeoutOf(req)
 	parent := ctx
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -137,9 +141,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if isExecError(r) && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.hasSucceeded(parent, req.Action, name) {
 		r = agents.Result{}
 	}
-	if req.Action == "stop" && isSuccess(r) {
-		c.activations.forget(name)
-	}
+	c.track(parent, req, name, r)
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {
 	case !isExecError(r):
@@ -151,6 +153,14 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		r.Exit, r.Status = agents.GenericError, agents.StatusCancelled
 	}
 	return r
+}
+
+// timeoutOf returns the timeout of a request, or a default if it has none.
+func timeoutOf(req agents.Request) time.Duration {
+	if req.Timeout <= 0 {
+		return 100 * time.Second
+	}
+	return req.Timeout
 }
 
 // causeOfTimeout returns the part of an exit reason that explains a timeout, with a leading colon.

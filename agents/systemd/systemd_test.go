@@ -53,6 +53,11 @@ func (f *fake) job(ctx context.Context, verb, name string) (string, error) {
 
 func (f *fake) busy(context.Context, string) (bool, error) { return f.leaving, nil }
 
+func (*fake) hold(context.Context, string) error                 { return nil }
+func (*fake) unhold(context.Context, string) error               { return nil }
+func (*fake) expedite(context.Context, string) error             { return nil }
+func (*fake) stopJobs(context.Context, string) (jobGraph, error) { return jobGraph{}, nil }
+
 func (f *fake) reload(context.Context) error {
 	f.reloads <- struct{}{}
 	return nil

@@ -34,8 +34,11 @@ type Config struct {
 // here.
 func New(cfg Config) *Table {
 	paths, base, run := cfg.Paths, Env(cfg), exec.Runner{Clock: cfg.Clock}
-	scripts := lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
+	var scripts service.Scripts = lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
 	units := systemd.New(systemd.Config{Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd")})
+	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts of a relocated node.
+		scripts = unitScripts{Scripts: scripts, units: units}
+	}
 	programs := ocf.New(ocf.Config{
 		Dirs: ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), Root: paths.OCFRoot(), Env: base,
 		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// While systemd stops the cluster, the cluster waits for the stop jobs of its resources. Such a job may in turn wait
+// for the cluster, through any chain of ordered units. For example, a socket stops after sockets.target, which stops
+// after all services. The code in this file finds those jobs and lets them run.
+
+// deadlockPoll is how often a stop looks for deadlocked jobs.
+const deadlockPoll = 250 * time.Millisecond
+
+// A jobRole says how a job's unit is related to the resource that is being stopped.
+type jobRole int
+
+const (
+	unrelated jobRole = iota
+	ownUnit
+	dependentUnit
+	otherResource
+)
+
+// A stopJob is a stop job that is queued or running.
+type stopJob struct {
+	role     jobRole
+	waitsFor []string // the units whose jobs must end first; empty if the job is running
+}
+
+func (j stopJob) isOwn() bool { return j.role == ownUnit || j.role == dependentUnit }
+
+// A jobGraph holds the stop jobs of one resource and all jobs that they wait for, by unit name.
+type jobGraph map[string]stopJob
+
+var (
+	// resourceManagerUnits are the units that must stop for the stop of the resource manager to complete.
+	resourceManagerUnits = append(strings.Fields(managerUnits),
+		"quorate-cibd.service", "quorate-crmd.service", "quorate-lrmd.service", "quorate-pengined.service", "quorate-transitiond.service")
+	// clusterUnits are the units that cannot finish stopping until the resources have stopped.
+	clusterUnits = append([]string{"corosync.service", "quorate-messagingd.service", "quorate-stop.service"}, resourceManagerUnits...)
+)
+
+func isClusterUnit(name string) bool { return slices.Contains(clusterUnits, name) }
+
+// waitsForCluster reports whether the job of a unit cannot end before the cluster has stopped.
+func (g jobGraph) waitsForCluster(name string) bool {
+	names, _ := walk([]string{name}, func(name string) ([]string, error) { return g[name].waitsFor, nil })
+	return slices.ContainsFunc(names, isClusterUnit)
+}
+
+// toExpedite returns the resource's units whose jobs should no longer wait. The argument says whether half of
+// the timeout has passed.
+func (g jobGraph) toExpedite(late bool) []string {
+	var names []string
+	for name, job := range g {
+		worthWaitingFor := func(other string) bool {
+			switch {
+			case g[other].isOwn():
+				return true
+			case late && job.role == dependentUnit:
+				return false // A slow unit that merely uses a dependent must not get the node fenced.
+			case !late && g[other].role == otherResource:
+				return true // The cluster may be about to stop it.
+			}
+			return !g.waitsForCluster(other)
+		}
+		if job.isOwn() && len(job.waitsFor) > 0 && !slices.ContainsFunc(job.waitsFor, worthWaitingFor) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// superviseStop calls stop, which stops a unit and reports whether that succeeded, and resolves deadlocks meanwhile.
+// If the cluster is shutting down, it then waits for the jobs of the unit's dependents. ctx must have a deadline.
+func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool) {
+	limit := halfway(ctx)
+	c.changeHold(ctx, name, c.mgr.unhold)
+	running, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for c.pause(running, deadlockPoll) {
+			c.resolveDeadlocks(running, name, limit)
+		}
+	})
+	ok := stop()
+	cancel()
+	wg.Wait()
+	for ok {
+		pending := c.resolveDeadlocks(ctx, name, limit)
+		ok = pending && c.pause(ctx, deadlockPoll)
+	}
+}
+
+// resolveDeadlocks expedites the deadlocked jobs of a unit and its dependents, and reports whether they had any jobs.
+func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Time) (pending bool) {
+	jobs, err := c.mgr.stopJobs(ctx, name)
+	if err != nil {
+		return false
+	}
+	for _, unit := range jobs.toExpedite(time.Now().After(limit)) {
+		c.cfg.Log.Info("ignoring systemd's order for a unit whose stop holds up the cluster's shutdown",
+			"unit", unit, "waits_for", jobs[unit].waitsFor)
+		if err := c.mgr.expedite(ctx, unit); err != nil && ctx.Err() == nil {
+			c.cfg.Log.Warn("cannot stop the unit", "unit", unit, "error", err)
+		}
+	}
+	return len(jobs) > 0
+}
+
+func (b *bus) expedite(ctx context.Context, name string) error {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return err
+	}
+	// systemd merges this request into a job that is already queued.
+	_, err = conn.StopUnitContext(ctx, name, "ignore-dependencies", nil)
+	if isSystemdError(err, "NoSuchUnit") {
+		return nil
+	}
+	return err
+}
+
+func (b *bus) stopJobs(ctx context.Context, name string) (jobGraph, error) {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return nil, err
+	}
+	states, err := conn.shutdownJobStates(ctx)
+	if err != nil || len(states) == 0 {
+		return jobGraph{}, err
+	}
+	p, err := conn.GetUnitPropertiesContext(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	dependents, err := conn.allDependents(ctx, p, &b.resources)
+	if err != nil {
+		return nil, err
+	}
+	id, _ := p["Id"].(string)
+	hasNoJob := func(name string) bool { return states[name] == "" }
+	jobs := jobGraph{}
+	_, err = walk(slices.DeleteFunc(append([]string{id}, dependents...), hasNoJob), func(name string) ([]string, error) {
+		p, err := conn.GetUnitPropertiesContext(ctx, name)
+		var job stopJob
+		switch {
+		case name == id:
+			job.role = ownUnit
+		case slices.Contains(dependents, name):
+			job.role = dependentUnit
+		case b.resources.contains(p):
+			job.role = otherResource
+		}
+		if before, _ := p["Before"].([]string); states[name] == "waiting" && !isClusterUnit(name) {
+			job.waitsFor = slices.DeleteFunc(before, hasNoJob)
+		}
+		jobs[name] = job
+		return job.waitsFor, err
+	})
+	return jobs, err
+}
+
+// shutdownJobStates returns the state of each stop job by unit name: waiting or running. The map is empty unless
+// systemd is stopping or restarting the cluster.
+func (c *connection) shutdownJobStates(ctx context.Context) (map[string]string, error) {
+	jobs, err := c.ListJobsContext(ctx)
+	states := map[string]string{}
+	for _, job := range jobs {
+		if job.JobType == "stop" || job.JobType == "restart" && isClusterUnit(job.Unit) {
+			states[job.Unit] = job.Status
+		}
+	}
+	if !slices.ContainsFunc(strings.Fields(managerUnits), func(name string) bool { return states[name] != "" }) {
+		clear(states)
+	}
+	return states, err
+}

@@ -1,0 +1,114 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	sd "github.com/coreos/go-systemd/v22/dbus"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// When the machine shuts down, systemd stops all units at once unless they are ordered. The drop-in orders only a
+// unit that this class has started. All other units of a resource get a "hold unit": a transient service that does
+// nothing, and is ordered after them and before the cluster. Unlike a drop-in, it changes none of their settings,
+// needs no daemon reload, and has no effect if only the cluster stops.
+
+const (
+	holdPrefix = "cluster-hold-"
+	// holdTimeout limits how long the creation or removal of a hold unit can delay an action.
+	holdTimeout = 3 * time.Second
+)
+
+// holdName returns the name of a unit's hold unit. It contains a hash, because unit names are limited in length.
+func holdName(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("%s%x.service", holdPrefix, sum[:8])
+}
+
+// track keeps the set of resources, the hold unit and the activation record of a unit current after an action.
+func (c *Class) track(ctx context.Context, req agents.Request, name string, r agents.Result) {
+	if !isSuccess(r) {
+		return
+	}
+	if req.Action == "stop" {
+		c.resources.Delete(name)
+		c.activations.forget(name)
+		return
+	}
+	c.resources.Store(name, true)
+	if req.Interval == 0 {
+		c.changeHold(ctx, name, c.mgr.hold)
+	}
+}
+
+// changeHold creates or removes a hold unit. A failure is only logged, because it says nothing about the resource.
+func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) {
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	defer cancel()
+	if err := change(ctx, name); err != nil && !errors.Is(err, errNoSystemd) {
+		c.cfg.Log.Warn("cannot update the order of the unit in a shutdown of the machine", "unit", name, "error", err)
+	}
+}
+
+func (b *bus) hold(ctx context.Context, name string) error {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return err
+	}
+	units, err := conn.unitsToHold(ctx, name)
+	if err != nil || len(units) == 0 {
+		return err
+	}
+	_, err = conn.StartTransientUnitContext(ctx, holdName(name), "ignore-dependencies", []sd.Property{
+		sd.PropDescription("Shutdown order of the cluster resource " + name),
+		sd.PropType("oneshot"),
+		sd.PropRemainAfterExit(true),
+		sd.PropExecStart([]string{"/bin/true"}, true),
+		sd.PropAfter(units...),
+		sd.PropBefore(strings.Fields(managerUnits)...),
+	}, nil)
+	if isSystemdError(err, "UnitExists") {
+		return nil
+	}
+	return err
+}
+
+// unitsToHold returns an active unit and its parts, except for those that are already ordered relative to the cluster.
+func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, error) {
+	p, err := c.GetUnitPropertiesContext(ctx, name)
+	if state, _ := p["ActiveState"].(string); err != nil || !isActive(unit{active: state}) {
+		return nil, err
+	}
+	units, err := c.allParts(ctx, p)
+	if before, _ := p["Before"].([]string); !slices.Contains(before, "pacemaker.service") {
+		id, _ := p["Id"].(string)
+		units = append(units, id)
+	}
+	if err != nil || len(units) == 0 {
+		return nil, err
+	}
+	// Holding a unit that starts after the cluster would create a cycle, so the shutdown would hang or lose a job.
+	later, err := walk(resourceManagerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
+	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
+}
+
+// before returns the Before property of a unit. It lists the units that start later and stop earlier.
+func (c *connection) before(ctx context.Context, name string) ([]string, error) {
+	p, err := c.GetUnitPropertyContext(ctx, name, "Before")
+	if err != nil {
+		return nil, err
+	}
+	names, _ := p.Value.Value().([]string)
+	return names, nil
+}
+
+func (b *bus) unhold(ctx context.Context, name string) error { return b.expedite(ctx, holdName(name)) }

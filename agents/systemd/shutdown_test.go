@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/godbus/dbus/v5"
+)
+
+func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
+	for name, tc := range map[string]struct {
+		role        jobRole
+		waitsFor    string
+		early, late bool
+	}{
+		"running":                        {ownUnit, "", false, false},
+		"deadlocked":                     {ownUnit, "sockets.target", true, true},
+		"behind a running job":           {ownUnit, "sockets.target slow", false, false},
+		"behind its own part":            {ownUnit, "sockets.target part", false, false},
+		"behind another resource":        {ownUnit, "proxy", false, true},
+		"dependent behind a running job": {dependentUnit, "slow", false, true},
+		"another resource":               {otherResource, "sockets.target", false, false},
+		"unrelated":                      {unrelated, "sockets.target", false, false},
+	} {
+		g := jobGraph{
+			"web":            {role: tc.role, waitsFor: strings.Fields(tc.waitsFor)},
+			"sockets.target": {waitsFor: []string{"basic.target"}},
+			"basic.target":   {waitsFor: []string{"slow", "pacemaker.service"}},
+			"part":           {role: dependentUnit, waitsFor: []string{"sockets.target"}},
+			"proxy":          {role: otherResource, waitsFor: []string{"pacemaker.service"}},
+		}
+		early, late := slices.Contains(g.toExpedite(false), "web"), slices.Contains(g.toExpedite(true), "web")
+		if early != tc.early || late != tc.late {
+			t.Errorf("%s: the job is expedited at once: %v, and after half of the timeout: %v", name, early, late)
+		}
+	}
+}
+
+// relations holds the list properties of a unit.
+type relations map[string][]string
+
+// connectToFakeUnits connects to a fake systemd that has the given active units.
+func connectToFakeUnits(t *testing.T, units map[string]relations) *connection {
+	t.Helper()
+	answer := func(call *dbus.Message) any {
+		for name, lists := range units {
+			if call.Headers[dbus.FieldPath].Value() != unitPath(name) {
+				continue
+			}
+			if call.Headers[dbus.FieldMember].Value() == "Get" {
+				return dbus.MakeVariant(lists[call.Body[1].(string)])
+			}
+			all := map[string]any{"Id": name, "Names": []string{name}, "ActiveState": "active"}
+			for property, list := range lists {
+				all[property] = list
+			}
+			return all
+		}
+		if call.Headers[dbus.FieldMember].Value() == "Get" {
+			return dbus.MakeVariant([]string{})
+		}
+		return nil
+	}
+	conn, err := dialWith(t.Context(), func(opts ...dbus.ConnOption) (*dbus.Conn, error) {
+		client, server := net.Pipe()
+		go serveCalls(server, answer)
+		return dbus.NewConn(client, opts...)
+	}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(conn.disconnect)
+	return conn
+}
+
+func TestHoldCoversUnitsThatAreNotOrderedYet(t *testing.T) {
+	conn := connectToFakeUnits(t, map[string]relations{
+		"pacemaker.service":    {"Before": {"multi-user.target"}},
+		"quorate-crmd.service": {"Before": {"client"}},
+		"client":               {},
+		"multi-user.target":    {"Before": {"late"}},
+		"started":              {"Before": {"pacemaker.service"}},
+		"suite":                {"Before": {"pacemaker.service"}, "ConsistsOf": {"db", "late"}},
+		"db":                   {},
+		"late":                 {},
+	})
+	for name, want := range map[string][]string{"started": nil, "suite": {"db"}, "db": {"db"}, "late": nil, "client": nil} {
+		if got, err := conn.unitsToHold(t.Context(), name); err != nil || !slices.Equal(got, want) {
+			t.Errorf("unitsToHold(%s) = %v, %v, want %v", name, got, err, want)
+		}
+	}
+}
+
+func TestDependentsIncludeBoundUnitsButNotResources(t *testing.T) {
+	conn := connectToFakeUnits(t, map[string]relations{
+		"worker":  {"RequiredBy": {"helper", "found", "started", "local-fs.target", "pacemaker.service"}},
+		"helper":  {"RequiredBy": {"worker"}},
+		"found":   {},
+		"started": {"DropInPaths": {"/run/" + dropInName}},
+	})
+	var resources resourceSet
+	resources.Store("found", true)
+	got, err := conn.allDependents(t.Context(), map[string]any{"BoundBy": []string{"worker"}}, &resources)
+	if want := []string{"worker", "helper"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("allDependents = %v, %v, want %v", got, err, want)
+	}
+}

@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classes
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/service"
+	"github.com/quorate/quorate/agents/systemd"
+)
+
+// unitScripts runs init scripts that may pass their actions on to systemd.
+type unitScripts struct {
+	service.Scripts
+	units *systemd.Class
+}
+
+func (s unitScripts) Run(ctx context.Context, req agents.Request) agents.Result {
+	return s.units.RunScript(ctx, req, func() agents.Result { return s.Scripts.Run(ctx, req) })
+}
