@@ -75,8 +75,16 @@ suite-upgrade:
 	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
 suite-watchdog:
 	E2E_WATCHDOG=1 $(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
+UNIT_SAFETY_TESTS = \
+	TestMoveSurvivesRestartsOfBothExecutors TestHungMonitorsDoNotDelayOtherRecoveries \
+	TestShutdownWithHealthyUnitsCausesNoFencing TestMachineShutdownKeepsTheOrderOfUnits \
+	TestUnitRunsOnceIfItsStopCommandIsSkipped TestUnitWithoutMainProcessRunsOnceIfItsStopFails \
+	TestSystemdStopWaitsForBoundUnits TestFailedUnitStopOutlastsExecutorRestart \
+	TestStopOfReloadingUnitCausesNoFencing TestOrdinaryUnitsMoveWithoutFencing \
+	TestDaemonThatSurvivesItsInitScriptCausesFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
+	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(UNIT_SAFETY_TESTS) | tr ' ' '|')"
 suite-simulation:
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
 	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
