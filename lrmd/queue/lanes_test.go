@@ -26,32 +26,3 @@ func TestHungMonitorsOfOtherResourcesDoNotDelayNotifications(t *testing.T) {
 		t.Errorf("db waits for the monitor of nfs:\n%v", c)
 	}
 }
-
-func TestHungMonitorGivesUpItsSlot(t *testing.T) {
-	cfg := DefaultConfig(1)
-	cfg.MaxRecurring = 1
-	c := New(cfg)
-	for _, resource := range []string{"nfs", "db", "web"} {
-		_, _, _ = c.Submit(0, lrmd.Op{Resource: resource, Agent: lrmd.Agent{Class: "ocf"}, Action: "monitor", Interval: time.Hour})
-	}
-	at, ok := c.Next()
-	if !ok || at != cfg.RecurringSlotTime {
-		t.Fatalf("Next = %v, %v", at, ok)
-	}
-	expectStarts := func(event string, out []Output, want ...string) {
-		t.Helper()
-		var got []string
-		for _, o := range out {
-			if s, ok := o.(Start); ok {
-				got = append(got, s.Op.Resource)
-			}
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%s started %v, want %v", event, got, want)
-		}
-	}
-	expectStarts("an early tick", c.Tick(at-1))
-	expectStarts("the expiry", c.Tick(at), "db")
-	expectStarts("the end of the hung monitor", c.Finished(at, 1, lrmd.Result{}))
-	expectStarts("the end of the second monitor", c.Finished(at, 2, lrmd.Result{}), "web")
-}

@@ -86,16 +86,20 @@ type resource struct {
 	ops   int // number of operations, including idle recurring ones
 }
 
+// A lane is a category of operations that has its own concurrency limit.
+type lane struct {
+	max, running int
+	ready        []*resource // resources whose next operation belongs to this lane
+}
+
 // New returns an empty queue.
 func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
 		blocked: map[string]int{}, instances: lrmd.Instances{},
-		requests:   newRequestTracker(maxEnded),
-		once:       lane{max: cfg.MaxOnce},
-		recurring:  lane{max: cfg.MaxRecurring, slotTime: cfg.RecurringSlotTime},
-		connecting: lane{max: cfg.MaxOps},
+		requests: newRequestTracker(maxEnded),
+		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
 
@@ -262,11 +266,10 @@ func (c *Core) Tick(now time.Duration) []Output {
 
 // Next returns the time at which the caller should call [Core.Tick] again.
 func (c *Core) Next() (at time.Duration, ok bool) {
-	at, ok = c.recurring.nextExpiry()
-	if len(c.timers) > 0 && (!ok || c.timers[0].due < at) {
-		return c.timers[0].due, true
+	if len(c.timers) == 0 {
+		return 0, false
 	}
-	return at, ok
+	return c.timers[0].due, true
 }
 
 // Finished handles the end of a run. It fills in the Op, CallID and Queued fields of res.
@@ -277,7 +280,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 		return nil
 	}
 	delete(c.running, run)
-	c.lane(e).free(run)
+	c.lane(e).running--
 	r := c.resources[e.op.Resource]
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
@@ -410,8 +413,7 @@ func (c *Core) unready(r *resource) {
 
 func (c *Core) dispatch(now time.Duration) {
 	for _, l := range []*lane{&c.once, &c.recurring, &c.connecting} {
-		l.freeExpired(now)
-		for len(l.slots) < l.max && len(l.ready) > 0 {
+		for l.running < l.max && len(l.ready) > 0 {
 			r := l.ready[0]
 			l.ready = l.ready[1:]
 			c.start(now, r)
@@ -424,9 +426,8 @@ func (c *Core) start(now time.Duration, r *resource) {
 	r.queue = r.queue[1:]
 	invariant.Check(r.busy == nil, "two operations of resource %s are running at once", r.name)
 	r.busy = e
+	c.lane(e).running++
 	c.lastRun++
-	l := c.lane(e)
-	l.slots = append(l.slots, slot{run: c.lastRun, began: now})
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt
 	c.running[e.run] = e
 	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e)})

@@ -22,15 +22,12 @@ type Config struct {
 	MaxOnce, MaxRecurring int
 	// MaxOps limits the total number of running, queued and idle recurring operations.
 	MaxOps int
-	// RecurringSlotTime is how long a run counts against MaxRecurring, so that hung monitors do not keep
-	// the others from running. If it is 0, a run counts until it ends.
-	RecurringSlotTime time.Duration
 }
 
 // DefaultConfig returns the default limits for a machine with the given number of CPUs.
 func DefaultConfig(cpus int) Config {
 	n := max(4, 2*cpus)
-	return Config{MaxOnce: n, MaxRecurring: n, MaxOps: 20_000, RecurringSlotTime: 5 * time.Second}
+	return Config{MaxOnce: n, MaxRecurring: n, MaxOps: 20_000}
 }
 
 // A Key identifies an operation on a resource.

@@ -8,8 +8,6 @@ import (
 	"runtime"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
@@ -49,28 +47,33 @@ esac
 	}
 }
 
-// Monitors that hang, for example on a dead file server, must not hide the failure of an unrelated resource.
-func TestHungMonitorsDoNotDelayOtherRecoveries(t *testing.T) {
-	const agent = "#!/bin/sh\n[ $1 = monitor ] && [ -e /run/hang ] && sleep 600\nexec quorate ocf Dummy $1\n"
-	slots := max(4, 2*runtime.NumCPU())
-	for name, count := range map[string]int{"one free slot": slots - 1, "no free slot": slots} {
-		t.Run(name, func(t *testing.T) {
-			c := clusterWithUnits(t, map[string]string{slowAgentPath: agent, "app.service": idleService})
-			n := c.Node(1)
-			c.run(n, "crm_standby", "-N", "node2", "-v", "on")
-			text := "primitive app systemd:app op monitor interval=1s\n"
-			for i := range count {
-				text += fmt.Sprintf("primitive slow%d ocf:heartbeat:Slow op monitor interval=1s timeout=120s\n", i)
-			}
-			c.crmConfigure(n, text)
-			c.run(n, "crm_resource", "--wait")
-			c.run(n, "sh", "-c", "touch /run/hang; sleep 3; systemctl stop app")
-			lab.Until(t, settleTimeout, "app is recovered", func() error {
-				if c.try(n, "systemctl", "is-active", "app").Code != 0 {
-					return fmt.Errorf("app is down, and the status is:\n%s", c.run(n, "crm_mon", "-1"))
-				}
-				return nil
-			})
-		})
+// These monitors take turns, as they do on a busy disk or with a tool that has a global lock. Within the executor's
+// concurrency limit, each of them ends well before its timeout.
+func TestSlowMonitorsDoNotTimeEachOtherOut(t *testing.T) {
+	const script = `#!/bin/sh
+state=/run/${0##*/}.active
+case $1 in
+start) touch $state ;;
+stop) rm -f $state; echo ${0##*/} >>/run/stopped ;;
+status) [ -e $state ] || exit 3; [ ! -e /run/delay ] || flock /run/delay sleep $(cat /run/delay) ;;
+esac
+`
+	limit := max(4, 2*runtime.NumCPU())
+	files, text := map[string]string{}, ""
+	for i := range 4 * limit {
+		files[fmt.Sprintf("/etc/init.d/s%d", i)] = script
+		text += fmt.Sprintf("primitive s%d lsb:s%[1]d op monitor interval=10s timeout=20s\n", i)
+	}
+	const round = 12 * time.Second // the time that a full set of concurrent monitors needs
+	c := clusterWithUnits(t, files)
+	n := c.Node(1)
+	c.run(n, "crm_standby", "-N", "node2", "-v", "on")
+	c.crmConfigure(n, text)
+	c.awaitResourceOn("s0", n)
+	c.awaitIdle()
+	c.run(n, "sh", "-c", fmt.Sprintf(": >/run/stopped; echo %f >/run/delay", round.Seconds()/float64(limit)))
+	time.Sleep(time.Minute)
+	if stopped := c.run(n, "cat", "/run/stopped"); stopped != "" {
+		t.Errorf("healthy resources were stopped: %q", stopped)
 	}
 }
