@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -91,6 +92,11 @@ func (s *nodeStates) hasShutDown(uuid string) bool {
 	return n != nil && s.Record(n).ExpectedDown()
 }
 
+// hasStoppedCleanly reports whether a cluster node has stopped its resources and shut down.
+func (s *nodeStates) hasStoppedCleanly(uuid string) bool {
+	return s.hasShutDown(uuid) && s.Record(s.Peers.ByUUID(uuid)).Is(nodes.Stopped)
+}
+
 // takeMigrationOrders stops tracking the migrate_to actions whose source node is lost, as reported by isLost. If the
 // CIB has no record of such an action, the method notes it as an interrupted migration.
 func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
@@ -99,6 +105,9 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		switch {
 		case !isLost(o.Source):
 			kept = append(kept, o)
+		case s.hasStoppedCleanly(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
+			// A DC has let both nodes shut down, which it does only after it has dealt with their migrations. A refresh
+			// may have erased the record, and doubting the migration now would get the target fenced.
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
