@@ -163,8 +163,13 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 	return exec.Command{Path: path, Env: c.env(call.Env), Stdin: input}, err
 }
 
+// env returns the environment of an agent. The fence-agents library turns off its own short timeouts only if
+// PCMK_service names Pacemaker's fencer. With any other value, a slow device fails however long the cluster would wait.
 func (c *Class) env(more []string) []string {
-	env := append(slices.Clone(c.cfg.Env), "OCF_OUTPUT_FORMAT=log")
+	env := slices.DeleteFunc(slices.Clone(c.cfg.Env), func(entry string) bool {
+		return strings.HasPrefix(entry, "PCMK_service=") || strings.HasPrefix(entry, "HA_service=")
+	})
+	env = append(env, "OCF_OUTPUT_FORMAT=log", "PCMK_service=pacemaker-fenced", "HA_service=pacemaker-fenced")
 	return append(env, more...)
 }
 
