@@ -5,6 +5,7 @@ package cibtool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"regexp"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
@@ -32,6 +34,20 @@ type nodeFlags struct {
 	verbose                            int
 }
 
+// currentSpelling maps the deprecated name of an option to its current name. Agents that are still in use, such as PAF,
+// pass the deprecated names.
+func currentSpelling(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	current := map[string]string{
+		"attr-id":     "id",
+		"attr-value":  "update",
+		"delete-attr": "delete",
+		"get-value":   "query",
+		"resource-id": "resource",
+		"uname":       "node",
+	}
+	return pflag.NormalizedName(cmp.Or(current[name], name))
+}
+
 func (f *nodeFlags) command(use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short}
 	fs := cmd.Flags()
@@ -41,6 +57,9 @@ func (f *nodeFlags) command(use, short string) *cobra.Command {
 	fs.StringVarP(&f.node, "node", "N", "", "Operate on the named node instead of the current one")
 	fs.StringVarP(&f.old, "node-uname", "U", "", "")
 	_ = fs.MarkHidden("node-uname")
+	fs.BoolVarP(&f.quiet, "old-quiet", "Q", false, "")
+	_ = fs.MarkHidden("old-quiet")
+	fs.SetNormalizeFunc(currentSpelling)
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	return cmd
 }
@@ -131,6 +150,9 @@ func crmMaster(ctx context.Context, io *cli.IO, args []string) int {
 		more := []string{"--promotion=" + rsc, "--node", f.target(cmd.Context(), io)}
 		if f.lifetime != "" {
 			more = append(more, "--lifetime", f.lifetime)
+		}
+		if f.id != "" {
+			more = append(more, "--id", f.id)
 		}
 		switch {
 		case fs.Changed("update"):

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/quote"
+	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
 )
@@ -39,7 +40,8 @@ const askTimeout = 30 * time.Second
 // options holds the parsed command line. If several commands are given, the last one wins.
 type options struct {
 	verb, arg, agent, as, tag string
-	timeout, delay, tolerance int
+	timeout, delay            int
+	tolerance                 time.Duration
 	quiet, cleanup, byID      bool
 	params                    []string // --option values, as name=value
 	fromEnv                   []string // --env-option names
@@ -86,7 +88,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.agent, "agent", "a", "", "fence `agent`")
 	fs.IntVarP(&o.timeout, "timeout", "t", 120, "`seconds` that a device may take")
 	fs.IntVarP(&o.delay, "delay", "y", 0, "`seconds` to wait before fencing")
-	fs.IntVar(&o.tolerance, "tolerance", 0, "do nothing if the node was fenced within this many `seconds`")
+	fs.Func("tolerance", "do nothing if the node was fenced within this `time`, such as 5 or 5s", o.setTolerance)
 	fs.StringArrayVarP(&o.params, "option", "o", nil, "`name=value` parameter for the agent; may be repeated")
 	fs.StringArrayVarP(&o.fromEnv, "env-option", "e", nil, "`name` of a parameter whose value is in OCF_RESKEY_name")
 	fs.StringVarP(&o.tag, "tag", "T", "", "`name` of the caller, for the history")
@@ -98,6 +100,16 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.CountVarP(&o.verbose, "verbose", "V", "show more output")
 	fs.BoolVarP(&o.quiet, "quiet", "q", false, "show less output")
+}
+
+// setTolerance parses the value of --tolerance. A negative number means that there is no tolerance.
+func (o *options) setTolerance(text string) error {
+	d, ok := value.Duration(text)
+	if _, err := strconv.Atoi(text); !ok && err != nil {
+		return errors.New("expected a duration such as 5s")
+	}
+	o.tolerance = d
+	return nil
 }
 
 func (o *options) run(ctx context.Context, io *cli.IO) error {
@@ -237,7 +249,7 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 		if e.State == "success" && (e.Action == "on") != (action == "on") {
 			break // the node's power state was reversed later, so older events no longer apply
 		}
-		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
+		if e.State == "success" && e.Action == action && time.Since(e.Completed) < o.tolerance {
 			return true, nil
 		}
 	}
