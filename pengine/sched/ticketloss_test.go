@@ -37,3 +37,19 @@ func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 		}
 	}
 }
+
+// A dependent resource may be running in a guest that cannot be probed. That must not keep the resource of a revoked
+// ticket running, because another site is about to start it.
+func TestUnreachableGuestDoesNotDelayTicketLoss(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", `primitive base
+ran n2 base start
+ticket t base T
+clone c meta.clone-max=1
+  primitive p
+order o base c
+primitive vm meta.remote-node=g op.monitor=10s,on-fail=block
+`+runningGuest+"ran n1 vm monitor interval=10s rc=1")
+	if _, ok := w["base_stop_0@n2"]; !ok {
+		t.Errorf("base is not stopped in %v", w)
+	}
+}

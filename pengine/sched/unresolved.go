@@ -184,5 +184,7 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	if isUnmanaged(n.Connection) || n.IsGuest() && isUnmanaged(n.Connection.Launcher) {
 		return
 	}
-	s.withhold(r.stopsOfPrerequisites(needs.of(r)), warning)
+	if prerequisites := needs.of(r); !anyYieldsTicket(prerequisites) {
+		s.withhold(r.stopsOfPrerequisites(prerequisites), warning)
+	}
 }
