@@ -81,7 +81,10 @@ UNIT_SAFETY_TESTS = \
 	TestUnitRunsOnceIfItsStopCommandIsSkipped TestUnitWithoutMainProcessRunsOnceIfItsStopFails \
 	TestSystemdStopWaitsForBoundUnits TestFailedUnitStopOutlastsExecutorRestart \
 	TestStopOfReloadingUnitCausesNoFencing TestOrdinaryUnitsMoveWithoutFencing \
-	TestDaemonThatSurvivesItsInitScriptCausesFencing
+	TestDaemonThatSurvivesItsInitScriptCausesFencing TestHeldUnitDoesNotUseUpAnotherStopTimeout \
+	TestInitScriptIsNotStoppedTwiceAtOnce TestLateUnitStopsAtPoweroff \
+	TestReloadDoesNotUseUpTheStopTimeoutOfADaemon TestUnitRunsOnceIfItsFinalTeardownFails \
+	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(UNIT_SAFETY_TESTS) | tr ' ' '|')"

@@ -23,7 +23,7 @@ type activation struct {
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
 }
 
-// needsStopCommand reports whether only ExecStop= can undo the start. In contrast, a service with a daemon has
+// needsStopCommand reports whether only a stop command can undo the start. In contrast, a service with a daemon has
 // stopped when its processes are gone.
 func (a activation) needsStopCommand() bool {
 	return a.HasStopCommand && (a.Oneshot || a.Exited && !a.HadDaemon)

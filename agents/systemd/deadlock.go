@@ -5,6 +5,8 @@ package systemd
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -24,8 +26,9 @@ type jobRole int
 const (
 	unrelated jobRole = iota
 	ownUnit
-	dependentUnit
-	otherResource
+	workerUnit    // a part, or another dependent that the resource's unit starts
+	clientUnit    // a dependent that only uses the resource
+	otherResource // a dependent that is a resource itself
 )
 
 // A stopJob is a stop job that is queued or running.
@@ -34,7 +37,8 @@ type stopJob struct {
 	waitsFor []string // the units whose jobs must end first; empty if the job is running
 }
 
-func (j stopJob) isOwn() bool { return j.role == ownUnit || j.role == dependentUnit }
+// isOwn reports whether the stop of the resource is responsible for getting the job to run.
+func (j stopJob) isOwn() bool { return j.role != unrelated && j.role != otherResource }
 
 // A jobGraph holds the stop jobs of one resource and all jobs that they wait for, by unit name.
 type jobGraph map[string]stopJob
@@ -64,7 +68,7 @@ func (g jobGraph) toExpedite(late bool) []string {
 			switch {
 			case g[other].isOwn():
 				return true
-			case late && job.role == dependentUnit:
+			case late && job.role != ownUnit:
 				return false // A slow unit that merely uses a dependent must not get the node fenced.
 			case !late && g[other].role == otherResource:
 				return true // The cluster may be about to stop it.
@@ -79,32 +83,59 @@ func (g jobGraph) toExpedite(late bool) []string {
 	return names
 }
 
+// unfinished returns the name of a unit that must still stop before the resource counts as stopped, or "".
+func (g jobGraph) unfinished() string {
+	for _, name := range slices.Sorted(maps.Keys(g)) {
+		if role := g[name].role; role == ownUnit || role == workerUnit {
+			return name
+		}
+	}
+	return ""
+}
+
 // superviseStop calls stop, which stops a unit and reports whether that succeeded, and resolves deadlocks meanwhile.
-// If the cluster is shutting down, it then waits for the jobs of the unit's dependents. ctx must have a deadline.
-func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool) {
+// After a success, it returns the result of awaitStopJobs. ctx must have a deadline.
+func (c *Class) superviseStop(ctx context.Context, name string, stop func() bool) error {
 	limit := halfway(ctx)
-	c.changeHold(ctx, name, c.mgr.unhold)
 	running, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for c.pause(running, deadlockPoll) {
-			c.resolveDeadlocks(running, name, limit)
+			_, _ = c.resolveDeadlocks(running, name, limit)
 		}
 	})
 	ok := stop()
 	cancel()
 	wg.Wait()
-	for ok {
-		pending := c.resolveDeadlocks(ctx, name, limit)
-		ok = pending && c.pause(ctx, deadlockPoll)
+	if !ok {
+		return nil
+	}
+	return c.awaitStopJobs(ctx, name, limit)
+}
+
+// awaitStopJobs waits for the stop jobs of a unit and its workers if the cluster is shutting down, and resolves
+// deadlocks meanwhile. It returns an error if ctx ends while a job remains. limit is the time at which half of the stop
+// timeout has passed.
+func (c *Class) awaitStopJobs(ctx context.Context, name string, limit time.Time) error {
+	unfinished := ""
+	for {
+		if jobs, err := c.resolveDeadlocks(ctx, name, limit); err == nil {
+			unfinished = jobs.unfinished()
+		}
+		if unfinished == "" {
+			return nil
+		}
+		if !c.pause(ctx, deadlockPoll) {
+			return fmt.Errorf("systemd unit %s is still stopping", unfinished)
+		}
 	}
 }
 
-// resolveDeadlocks expedites the deadlocked jobs of a unit and its dependents, and reports whether they had any jobs.
-func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Time) (pending bool) {
+// resolveDeadlocks expedites the deadlocked jobs of a unit and its dependents, and returns the jobs that it examined.
+func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Time) (jobGraph, error) {
 	jobs, err := c.mgr.stopJobs(ctx, name)
 	if err != nil {
-		return false
+		return nil, err
 	}
 	for _, unit := range jobs.toExpedite(time.Now().After(limit)) {
 		c.cfg.Log.Info("ignoring systemd's order for a unit whose stop holds up the cluster's shutdown",
@@ -113,7 +144,7 @@ func (c *Class) resolveDeadlocks(ctx context.Context, name string, limit time.Ti
 			c.cfg.Log.Warn("cannot stop the unit", "unit", unit, "error", err)
 		}
 	}
-	return len(jobs) > 0
+	return jobs, nil
 }
 
 func (b *bus) expedite(ctx context.Context, name string) error {
@@ -148,18 +179,15 @@ func (b *bus) stopJobs(ctx context.Context, name string) (jobGraph, error) {
 	}
 	id, _ := p["Id"].(string)
 	hasNoJob := func(name string) bool { return states[name] == "" }
+	roles := map[string]jobRole{}
+	for _, d := range dependents {
+		roles[d.name] = d.role
+	}
+	roles[id] = ownUnit
 	jobs := jobGraph{}
-	_, err = walk(slices.DeleteFunc(append([]string{id}, dependents...), hasNoJob), func(name string) ([]string, error) {
+	_, err = walk(slices.DeleteFunc(slices.Sorted(maps.Keys(roles)), hasNoJob), func(name string) ([]string, error) {
 		p, err := conn.GetUnitPropertiesContext(ctx, name)
-		var job stopJob
-		switch {
-		case name == id:
-			job.role = ownUnit
-		case slices.Contains(dependents, name):
-			job.role = dependentUnit
-		case b.resources.contains(p):
-			job.role = otherResource
-		}
+		job := stopJob{role: roles[name]}
 		if before, _ := p["Before"].([]string); states[name] == "waiting" && !isClusterUnit(name) {
 			job.waitsFor = slices.DeleteFunc(before, hasNoJob)
 		}

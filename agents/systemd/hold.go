@@ -50,13 +50,16 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 	}
 }
 
-// changeHold creates or removes a hold unit. A failure is only logged, because it says nothing about the resource.
-func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) {
+// changeHold creates or removes a hold unit, and reports whether that succeeded. A failure is only logged, because it
+// says nothing about the resource.
+func (c *Class) changeHold(ctx context.Context, name string, change func(context.Context, string) error) bool {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
-	if err := change(ctx, name); err != nil && !errors.Is(err, errNoSystemd) {
+	err := change(ctx, name)
+	if err != nil && !errors.Is(err, errNoSystemd) {
 		c.cfg.Log.Warn("cannot update the order of the unit in a shutdown of the machine", "unit", name, "error", err)
 	}
+	return err == nil
 }
 
 func (b *bus) hold(ctx context.Context, name string) error {

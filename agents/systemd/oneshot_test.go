@@ -18,7 +18,7 @@ import (
 
 // The units stop concurrently, as they do on a node in standby, so the daemon reload after one stop
 // interrupts the others.
-func TestRealOneshotStopDependsOnlyOnExecStop(t *testing.T) {
+func TestRealOneshotStopFailsOnlyIfAStopCommandFails(t *testing.T) {
 	if _, err := os.Stat("/run/systemd/private"); err != nil || os.Geteuid() != 0 {
 		t.Skip("this test needs root and a running systemd")
 	}
@@ -32,11 +32,13 @@ func TestRealOneshotStopDependsOnlyOnExecStop(t *testing.T) {
 	}{
 		{"clean", "ExecStop=/bin/true", agents.OK},
 		{"leftover", leftover + "ExecStop=/bin/true", agents.OK},
-		{"post", "ExecStop=/bin/true\nExecStopPost=/bin/false", agents.OK},
-		{"post-missing", "ExecStop=/bin/true\nExecStopPost=/nonexistent", agents.OK},
-		{"post-hanging", "ExecStop=/bin/true\nExecStopPost=/bin/sleep 1000\nTimeoutStopSec=3", agents.OK},
-		{"post-reloaded", "ExecStop=" + reload + "ExecStopPost=" + reload + "ExecStopPost=/bin/false", agents.OK},
-		{"tolerant", "ExecStop=-/bin/false\nExecStopPost=/bin/false", agents.OK},
+		{"post", "ExecStop=/bin/true\nExecStopPost=/bin/false", agents.GenericError},
+		{"post-missing", "ExecStop=/bin/true\nExecStopPost=/nonexistent", agents.GenericError},
+		{"post-hanging", "ExecStop=/bin/true\nExecStopPost=/bin/sleep 1000\nTimeoutStopSec=3", agents.GenericError},
+		{"post-reloaded", "ExecStop=" + reload + "ExecStopPost=" + reload + "ExecStopPost=/bin/false", agents.GenericError},
+		{"only-post", "ExecStopPost=/bin/false", agents.GenericError},
+		{"leftover-bad-post", leftover + "ExecStop=/bin/true\nExecStopPost=/bin/false", agents.GenericError},
+		{"tolerant", "ExecStop=-/bin/false\nExecStopPost=-/bin/false", agents.OK},
 		{"failing", "ExecStop=/bin/false\nExecStopPost=/bin/true", agents.GenericError},
 		{"failing-second", "ExecStop=/bin/true\nExecStop=/bin/false\nExecStopPost=/bin/true", agents.GenericError},
 		{"failing-leftover", leftover + "ExecStop=/bin/false", agents.GenericError},

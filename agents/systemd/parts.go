@@ -16,7 +16,8 @@ import (
 // A target or a unit such as postgresql.service may have no processes of its own. The work is done by its
 // "parts", which are the units that name it in PartOf=. When the unit is stopped, systemd stops its parts
 // too, but reports the stop job as done without waiting for them. The same holds for its other "dependents",
-// which name it in BindsTo=, Requires= or Requisite=.
+// which name it in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if the unit also starts it.
+// Any other dependent is only a client, such as a metrics exporter, and the resource has stopped even if a client has not.
 
 // partsOf returns the names of a unit's direct parts, given the unit's properties.
 func partsOf(properties map[string]any) []string {
@@ -62,19 +63,47 @@ func dependentsOf(properties map[string]any) []string {
 	return slices.DeleteFunc(append(names, partsOf(properties)...), isClusterUnit)
 }
 
-// allDependents returns the direct and indirect dependents of a unit, given the unit's properties. It omits other
-// resources, because each has its own stop action, timeout and place in the cluster's order.
-func (c *connection) allDependents(ctx context.Context, properties map[string]any, resources *resourceSet) ([]string, error) {
-	var dependents []string
+// A dependent is a unit to which systemd passes on the stop of a resource's unit.
+type dependent struct {
+	name string
+	role jobRole // workerUnit, clientUnit or otherResource
+}
+
+// allDependents returns the direct and indirect dependents of a unit, given the unit's properties. The search ends at
+// other resources, because each has its own stop action, timeout and place in the cluster's order.
+func (c *connection) allDependents(ctx context.Context, properties map[string]any, resources *resourceSet) ([]dependent, error) {
+	var dependents []dependent
+	members := map[string][]string{}
 	_, err := walk(dependentsOf(properties), func(name string) ([]string, error) {
 		p, err := c.GetUnitPropertiesContext(ctx, name)
-		if err != nil || resources.contains(p) {
+		if err != nil {
 			return nil, err
 		}
-		dependents = append(dependents, name)
+		if resources.contains(p) {
+			dependents = append(dependents, dependent{name, otherResource})
+			return nil, nil
+		}
+		dependents = append(dependents, dependent{name, clientUnit})
+		members[name] = partsAndStartedUnits(p)
 		return dependentsOf(p), nil
 	})
+	workers, _ := walk(partsAndStartedUnits(properties), func(name string) ([]string, error) { return members[name], nil })
+	for i, d := range dependents {
+		if d.role == clientUnit && slices.Contains(workers, d.name) {
+			dependents[i].role = workerUnit
+		}
+	}
 	return dependents, err
+}
+
+// partsAndStartedUnits returns a unit's parts and the units that systemd starts with it, given the unit's properties.
+func partsAndStartedUnits(properties map[string]any) []string {
+	names := partsOf(properties)
+	for _, property := range []string{"Wants", "Requires", "BindsTo", "Upholds", "Triggers"} {
+		list, _ := properties[property].([]string)
+		names = append(names, list...)
+	}
+	return names
 }
 
 // A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped.
@@ -93,7 +122,7 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// stoppingPart returns the name of a part or other dependent that is still stopping, or of a part whose processes
+// stoppingPart returns the name of a part or worker that is still stopping, or of a part whose processes
 // survived its stop. It returns "" if the unit with the given properties has neither.
 func (c *connection) stoppingPart(ctx context.Context, properties map[string]any, resources *resourceSet) (string, error) {
 	parts, err := c.allParts(ctx, properties)
@@ -104,7 +133,12 @@ func (c *connection) stoppingPart(ctx context.Context, properties map[string]any
 	if err != nil || len(parts)+len(dependents) == 0 {
 		return "", err
 	}
-	names := slices.Concat(parts, dependents, strings.Fields(managerUnits))
+	names := slices.Concat(parts, strings.Fields(managerUnits))
+	for _, d := range dependents {
+		if d.role == workerUnit {
+			names = append(names, d.name)
+		}
+	}
 	slices.Sort(names)
 	states, err := c.ListUnitsByNamesContext(ctx, slices.Compact(names))
 	if name := firstStopping(states); name != "" || err != nil {

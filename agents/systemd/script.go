@@ -5,7 +5,9 @@ package systemd
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents"
 )
@@ -13,22 +15,46 @@ import (
 // RunScript calls run, which runs an action of an init script, and returns its result. Many scripts pass their
 // actions on to the unit with the same name. RunScript keeps that unit running during a shutdown of the machine until
 // the cluster stops the resource.
-func (c *Class) RunScript(ctx context.Context, req agents.Request, run func() agents.Result) agents.Result {
+func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agents.Request) agents.Result) agents.Result {
 	name := strings.TrimSuffix(req.Type, ".sh") + ".service"
 	if !isRunnableUnitName(name) {
-		return run()
+		return run(req)
 	}
 	var r agents.Result
-	if req.Action == "stop" {
-		stopping, cancel := context.WithTimeout(ctx, timeoutOf(req))
-		defer cancel()
-		c.superviseStop(stopping, name, func() bool {
-			r = run()
-			return isSuccess(r)
-		})
+	// If systemd is absent or does not answer, the script has to stop the service without help.
+	if req.Action == "stop" && c.changeHold(ctx, name, c.mgr.unhold) {
+		r = c.stopScript(ctx, req, name, run)
 	} else {
-		r = run()
+		r = run(req)
 	}
 	c.track(ctx, req, name, r)
+	return r
+}
+
+// stopScript stops an init script whose hold unit has just been removed. During a shutdown of the machine, the removal
+// lets systemd stop the script's unit, which may run the script itself. stopScript waits for that first, because a
+// script has to tolerate a repeated stop, but not two stops at once.
+func (c *Class) stopScript(ctx context.Context, req agents.Request, name string, run func(agents.Request) agents.Result) agents.Result {
+	began, timeout := c.cfg.Clock.Wall(), timeoutOf(req)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var r agents.Result
+	err := c.awaitStopJobs(ctx, name, halfway(ctx))
+	if err == nil {
+		deadline, _ := ctx.Deadline()
+		req.Timeout = min(req.Timeout, max(0, time.Until(deadline)).Truncate(time.Second)+time.Second)
+		err = c.superviseStop(ctx, name, func() bool {
+			r = run(req)
+			return isSuccess(r)
+		})
+	}
+	switch {
+	case err == nil:
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		r = agents.Failed(agents.GenericError, agents.StatusTimeout, "%v after %s", err, agents.Readable(timeout))
+	default:
+		r = agents.Failed(agents.GenericError, agents.StatusCancelled, "%v", err)
+	}
+	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	return r
 }

@@ -9,20 +9,24 @@ import (
 	"time"
 )
 
-// A service holds the properties that show whether a service depends on its ExecStop= commands.
+// A service holds the properties that show whether a service depends on its stop commands, which are those of
+// ExecStop= and ExecStopPost=.
 type service struct {
 	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
 	oneshot        bool
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
 	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
-	// stopUnproven is set if the service has failed after a successful start, and its ExecStop= commands
+	// stopUnproven is set if the service has failed after a successful start, and its stop commands
 	// were not seen to succeed.
 	stopUnproven bool
 }
 
 // maxSetupTime is how long a main process can run and still count as a setup command rather than a daemon.
 const maxSetupTime = time.Minute
+
+// These codes say how a process has ended. They are CLD_EXITED and CLD_KILLED.
+const exited, killed int32 = 1, 2
 
 // readService fills in u.service. The properties are those of the unit.
 func (c *connection) readService(ctx context.Context, name string, properties map[string]any, u *unit) error {
@@ -35,14 +39,15 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	}
 	s := &u.service
 	commands, _ := p["ExecStop"].([][]any)
+	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
 	s.remains, _ = p["RemainAfterExit"].(bool)
-	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands) > 0
+	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {
 	case u.active == "failed":
 		id, _ := properties["Id"].(string)
-		s.stopUnproven = s.hasStopCommand && hasStarted(properties) && p["Result"] != "oom-kill" &&
-			!c.stops.hasSucceeded(id, s.activated)
+		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
+		s.stopUnproven = !proven && hasStarted(properties) && p["Result"] != "oom-kill"
 		// systemd neither knows nor kills the daemon of an init script, so any survivor may be that daemon.
 		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {
 			u.abandoned = true
@@ -53,6 +58,18 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		return err
 	}
 	return nil
+}
+
+// haveSucceeded reports whether every command of a property such as ExecStopPost has exited with status 0 or is allowed
+// to fail. A daemon reload erases the exit statuses, and a command without one does not count as successful.
+func haveSucceeded(commands [][]any) bool {
+	const mayFail, code, status = 2, 8, 9 // positions in systemd's description of a command
+	for _, c := range commands {
+		if len(c) <= status || c[mayFail] != true && (c[code] != exited || c[status] != int32(0)) {
+			return false
+		}
+	}
+	return true
 }
 
 // hasStarted reports whether the last attempt to start a unit succeeded. Each attempt begins with a check of the
@@ -73,5 +90,6 @@ func showsDaemon(p map[string]any, processes int) bool {
 	}
 	began, _ := p["ExecMainStartTimestampMonotonic"].(uint64)
 	ended, _ := p["ExecMainExitTimestampMonotonic"].(uint64)
-	return processes > 0 || ended > began+uint64(maxSetupTime/time.Microsecond)
+	wasKilled := p["ExecMainCode"] == killed // A setup command would have exited by itself.
+	return processes > 0 || wasKilled || ended > began+uint64(maxSetupTime/time.Microsecond)
 }

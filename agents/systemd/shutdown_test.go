@@ -23,7 +23,7 @@ func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
 		"behind a running job":           {ownUnit, "sockets.target slow", false, false},
 		"behind its own part":            {ownUnit, "sockets.target part", false, false},
 		"behind another resource":        {ownUnit, "proxy", false, true},
-		"dependent behind a running job": {dependentUnit, "slow", false, true},
+		"dependent behind a running job": {workerUnit, "slow", false, true},
 		"another resource":               {otherResource, "sockets.target", false, false},
 		"unrelated":                      {unrelated, "sockets.target", false, false},
 	} {
@@ -31,7 +31,7 @@ func TestStopJobIsExpeditedOnlyIfWaitingCannotHelp(t *testing.T) {
 			"web":            {role: tc.role, waitsFor: strings.Fields(tc.waitsFor)},
 			"sockets.target": {waitsFor: []string{"basic.target"}},
 			"basic.target":   {waitsFor: []string{"slow", "pacemaker.service"}},
-			"part":           {role: dependentUnit, waitsFor: []string{"sockets.target"}},
+			"part":           {role: workerUnit, waitsFor: []string{"sockets.target"}},
 			"proxy":          {role: otherResource, waitsFor: []string{"pacemaker.service"}},
 		}
 		early, late := slices.Contains(g.toExpedite(false), "web"), slices.Contains(g.toExpedite(true), "web")
@@ -96,7 +96,7 @@ func TestHoldCoversUnitsThatAreNotOrderedYet(t *testing.T) {
 	}
 }
 
-func TestDependentsIncludeBoundUnitsButNotResources(t *testing.T) {
+func TestDependentsAreClassifiedAsWorkersClientsOrResources(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"worker":  {"RequiredBy": {"helper", "found", "started", "local-fs.target", "pacemaker.service"}},
 		"helper":  {"RequiredBy": {"worker"}},
@@ -105,8 +105,9 @@ func TestDependentsIncludeBoundUnitsButNotResources(t *testing.T) {
 	})
 	var resources resourceSet
 	resources.Store("found", true)
-	got, err := conn.allDependents(t.Context(), map[string]any{"BoundBy": []string{"worker"}}, &resources)
-	if want := []string{"worker", "helper"}; err != nil || !slices.Equal(got, want) {
+	got, err := conn.allDependents(t.Context(), map[string]any{"BoundBy": []string{"worker"}, "Wants": []string{"worker"}}, &resources)
+	want := []dependent{{"worker", workerUnit}, {"helper", clientUnit}, {"found", otherResource}, {"started", otherResource}}
+	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("allDependents = %v, %v, want %v", got, err, want)
 	}
 }

@@ -4,6 +4,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -43,11 +44,12 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		defer func() { c.removeDropIn(ctx, name) }()
 	}
 	var result string
-	c.superviseStop(ctx, name, func() bool {
+	c.changeHold(ctx, name, c.mgr.unhold)
+	waitErr := c.superviseStop(ctx, name, func() bool {
 		result, err = c.runJob(ctx, "stop", name)
 		return err == nil
 	})
-	if err != nil {
+	if err = cmp.Or(err, waitErr); err != nil {
 		return errorResult("stop", err)
 	}
 	return c.checkStopped(ctx, name, result)
@@ -88,16 +90,21 @@ func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []stri
 	}
 }
 
+// maxReloadWait is how long a stop waits for the reload of an ordinary daemon.
+const maxReloadWait = 2 * time.Second
+
 // awaitReload waits for the reload of a service to end, because systemd skips ExecStop= if it interrupts a reload.
-// If a signal can stop the service too, the wait ends after half of the timeout.
+// If a signal can stop the service too, the wait is limited, because a daemon may need most of the timeout to exit.
+// The limit is longer with RemainAfterExit=yes, where systemd may not know which process to signal.
 func (c *Class) awaitReload(ctx context.Context, name string) (unit, error) {
-	limit := halfway(ctx)
+	began, limit := time.Now(), halfway(ctx)
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		u, err := c.unitState(ctx, name)
 		if err != nil || u.active != "reloading" || !u.service.hasStopCommand {
 			return u, err
 		}
-		if time.Now().After(limit) && !c.activations.observe(name, u, false).needsStopCommand() {
+		isLate := time.Now().After(limit) || !u.service.remains && time.Since(began) > maxReloadWait
+		if isLate && !c.activations.observe(name, u, false).needsStopCommand() {
 			return u, nil
 		}
 		if !c.pause(ctx, wait) {

@@ -18,5 +18,5 @@ type unitScripts struct {
 }
 
 func (s unitScripts) Run(ctx context.Context, req agents.Request) agents.Result {
-	return s.units.RunScript(ctx, req, func() agents.Result { return s.Scripts.Run(ctx, req) })
+	return s.units.RunScript(ctx, req, func(req agents.Request) agents.Result { return s.Scripts.Run(ctx, req) })
 }

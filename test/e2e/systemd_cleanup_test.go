@@ -8,25 +8,20 @@ import (
 	"testing"
 )
 
-// systemd marks these units as failed although their ExecStop= commands succeed. They must move both when
-// their node goes into standby and when its stack stops.
+// systemd marks this unit as failed because it has to kill a leftover process, although the stop command succeeds.
+// The unit must move both when its node goes into standby and when its stack stops.
 func TestOneshotUnitMovesIfOnlyItsCleanupFails(t *testing.T) {
-	units := map[string]string{
-		"leftover": "ExecStart=/bin/sh -c 'trap \"\" TERM; sleep infinity &'\nTimeoutStopSec=3",
-		"post":     "ExecStopPost=/bin/false",
-	}
+	const (
+		name = "leftover"
+		text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStop=/bin/true\nTimeoutStopSec=3\n" +
+			"ExecStart=/bin/sh -c 'trap \"\" TERM; sleep infinity &'\n"
+	)
 	c := newCluster(t, 2)
 	first, second := c.Node(1), c.Node(2)
-	resources := ""
-	for name, settings := range units {
-		text := fmt.Sprintf("[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true\n%s\n", settings)
-		for _, n := range c.members() {
-			if err := n.WriteFile("/etc/systemd/system/"+name+".service", 0o644, text); err != nil {
-				t.Fatal(err)
-			}
-		}
-		resources += fmt.Sprintf(`<primitive id="%s" class="systemd" type="%[1]s"/>`, name)
+	for _, n := range c.members() {
+		c.must(n.WriteFile("/etc/systemd/system/"+name+".service", 0o644, text))
 	}
+	resources := fmt.Sprintf(`<primitive id="%s" class="systemd" type="%[1]s"/>`, name)
 	c.start(first, second)
 	c.awaitOnline(first, second)
 	c.run(first, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
@@ -38,16 +33,12 @@ func TestOneshotUnitMovesIfOnlyItsCleanupFails(t *testing.T) {
 	c.run(first, "crm_standby", "-N", first.Name, "-v", "on")
 	c.run(first, "crm_standby", "-N", second.Name, "-v", "off")
 	c.run(first, "crm_resource", "--wait")
-	for name := range units {
-		c.run(first, "systemctl", "is-failed", name)
-		c.run(second, "systemctl", "is-active", name)
-	}
+	c.run(first, "systemctl", "is-failed", name)
+	c.run(second, "systemctl", "is-active", name)
 
 	c.run(second, "systemctl", "stop", "quorate.target")
 	c.run(first, "crm_standby", "-N", first.Name, "-v", "off")
 	c.run(first, "crm_resource", "--wait")
-	for name := range units {
-		c.run(second, "systemctl", "is-failed", name)
-		c.run(first, "systemctl", "is-active", name)
-	}
+	c.run(second, "systemctl", "is-failed", name)
+	c.run(first, "systemctl", "is-active", name)
 }

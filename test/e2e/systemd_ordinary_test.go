@@ -16,13 +16,12 @@ func daemonScript(stop string) string {
 
 // These units are common or merely sloppy. All of them do stop, so none may get its node fenced.
 func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
-	const redirect = "#!/bin/sh\n. /lib/lsb/init-functions\nexit 1\n"
 	files := map[string]string{
 		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 1"),
 		"/etc/init.d/crashed": daemonScript("kill $(cat $pid)"),
-		"/etc/init.d/late":    redirect,
-		"/etc/init.d/proxy":   redirect,
-		"/etc/init.d/backend": redirect,
+		"/etc/init.d/late":    redirectingScript,
+		"/etc/init.d/proxy":   redirectingScript,
+		"/etc/init.d/backend": redirectingScript,
 		"late.service":        "[Unit]\nAfter=multi-user.target\n" + idleService,
 		"proxy.service":       "[Unit]\nAfter=backend.service\n" + idleService,
 		"backend.service":     idleService,

@@ -1,0 +1,172 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// On Debian, this init script passes every action to the unit with the script's name.
+const redirectingScript = "#!/bin/sh\n. /lib/lsb/init-functions\nexit 1\n"
+
+// leaveWithoutFencing runs a command that moves a resource off node1, and checks that no node is fenced.
+func (c *cluster) leaveWithoutFencing(command, resource string) {
+	c.t.Helper()
+	c.try(c.Node(1), strings.Fields(command)...)
+	c.awaitResourceOn(resource, c.Node(2))
+	if r := c.Fence().Records(); len(r) > 0 {
+		c.t.Errorf("%s was fenced after %q", r[0].Node, command)
+	}
+}
+
+// The backend needs 9 s of its 15 s stop timeout. The proxy's unit is ordered after it and keeps running.
+func TestHeldUnitDoesNotUseUpAnotherStopTimeout(t *testing.T) {
+	files := map[string]string{
+		"/etc/init.d/proxy":   redirectingScript,
+		"/etc/init.d/backend": redirectingScript,
+		"proxy.service":       "[Unit]\nAfter=backend.service\n" + idleService,
+		"backend.service":     idleService + "ExecStop=/bin/sleep 9\n",
+	}
+	for _, command := range []string{"stop pacemaker", "poweroff"} {
+		t.Run(command, func(t *testing.T) {
+			c := clusterWithUnits(t, files)
+			c.startGroupOnNode1("lsb:proxy", "lsb:backend")
+			c.leaveWithoutFencing("systemctl "+command, "r1")
+		})
+	}
+	t.Run("unmanaged proxy", func(t *testing.T) {
+		c := clusterWithUnits(t, files)
+		c.startGroupOnNode1("systemd:backend")
+		c.run(c.Node(1), "systemctl", "start", "proxy")
+		c.crmConfigure(c.Node(1), "primitive proxy systemd:proxy meta is-managed=false")
+		c.awaitResourceOn("proxy", c.Node(1))
+		c.leaveWithoutFencing("systemctl poweroff", "r0")
+	})
+}
+
+// This script does its own work, but was started through its generated unit. A repeated stop succeeds, as LSB
+// requires. Two stops at once do not.
+func TestInitScriptIsNotStoppedTwiceAtOnce(t *testing.T) {
+	const script = `#!/bin/sh
+case $1 in
+start) sleep infinity >/dev/null 2>&1 & echo $! >/run/db.pid ;;
+status) [ -e /run/db.pid ] || exit 3 ;;
+stop) [ -e /run/db.pid ] || exit 0; kill $(cat /run/db.pid); sleep 1; rm /run/db.pid ;;
+esac
+`
+	for _, command := range []string{"stop pacemaker", "poweroff"} {
+		t.Run(command, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": script, "app.service": idleService + "ExecStop=/bin/sleep 3\n"})
+			c.run(c.Node(1), "systemctl", "start", "db")
+			c.startGroupOnNode1("lsb:db", "systemd:app")
+			c.leaveWithoutFencing("systemctl "+command, "r1")
+		})
+	}
+}
+
+// Enabling the cluster orders it before multi-user.target, and so before a unit that starts after that target.
+func TestLateUnitStopsAtPoweroff(t *testing.T) {
+	const enable = "systemctl enable quorate.target pacemaker"
+	for _, tc := range []struct{ name, agent, before, after string }{
+		{"script enabled first", "lsb:late", enable, "true"},
+		{"script enabled later", "lsb:late", "true", enable},
+		{"unit enabled first", "systemd:late", enable, "true"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"/etc/init.d/late": redirectingScript,
+				"late.service":     "[Unit]\nAfter=multi-user.target\n" + addressUnit("oneshot", deleteAddressCommand),
+			})
+			c.run(c.Node(1), "sh", "-ec", "systemctl disable quorate.target pacemaker; "+tc.before)
+			c.startGroupOnNode1(tc.agent)
+			c.run(c.Node(1), "sh", "-c", tc.after)
+			c.leaveWithoutFencing("systemctl poweroff", "r0")
+		})
+	}
+}
+
+// The daemon needs 9 s of its 15 s stop timeout, and a signal stops it even during a reload.
+func TestReloadDoesNotUseUpTheStopTimeoutOfADaemon(t *testing.T) {
+	files := map[string]string{
+		"/usr/local/bin/server": "#!/bin/sh\ntrap 'sleep 9; exit 0' TERM\nsleep infinity & wait\n",
+		"vip.service":           "[Service]\nKillMode=mixed\nExecStart=/usr/local/bin/server\nExecReload=/bin/sleep 60\nExecStop=/bin/true\n",
+	}
+	for name, command := range map[string]string{"idle": "true", "reloading": "systemctl reload --no-block vip"} {
+		t.Run(name, func(t *testing.T) {
+			if moveAddressUnit(t, files, command) {
+				t.Error("a healthy node was fenced")
+			}
+		})
+	}
+}
+
+// A unit that undoes partial starts releases its address in ExecStopPost=.
+func TestUnitRunsOnceIfItsFinalTeardownFails(t *testing.T) {
+	unit := addressUnit("oneshot", "/bin/true") + "ExecStopPost=/bin/sh -c 'sleep 1; test ! -e /run/busy && " + deleteAddressCommand + "'\n"
+	for name, command := range map[string]string{"succeeds": "true", "fails": "touch /run/busy"} {
+		t.Run(name, func(t *testing.T) { moveAddressUnit(t, map[string]string{"vip.service": unit}, command) })
+	}
+}
+
+// The exporter is not a resource, and merely uses the service.
+func TestSlowClientUnitCausesNoFencing(t *testing.T) {
+	for _, tie := range []string{"Wants", "Requires"} {
+		t.Run(tie, func(t *testing.T) {
+			exporter := "[Unit]\n" + tie + "=vip.service\n" + idleService + "ExecStop=/bin/sleep 25\n"
+			if moveAddressUnit(t, map[string]string{"vip.service": idleService, "exporter.service": exporter}, "systemctl start exporter") {
+				t.Error("a healthy node was fenced")
+			}
+		})
+	}
+}
+
+// The stop of an init script must not succeed when its wait for a part has timed out.
+func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
+	for _, tc := range []struct {
+		name         string
+		part, others int // stop times in seconds
+	}{
+		{"quick part", 5, 11},
+		{"slow part", 20, 11},
+		{"slow part and quick others", 20, 0},
+	} {
+		other := fmt.Sprintf("%sExecStop=/bin/sleep %d\n", idleService, tc.others)
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"/etc/init.d/suite": redirectingScript,
+				"app.service":       other,
+				"web.service":       other,
+				"suite.service":     "[Unit]\nWants=worker.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+				"worker.service": "[Unit]\nPartOf=suite.service\nBefore=suite.service\n" +
+					addressUnit("oneshot", fmt.Sprintf("/bin/sh -c 'sleep %d; %s'", tc.part, deleteAddressCommand)),
+			})
+			c.startGroupOnNode1("lsb:suite", "systemd:app", "systemd:web")
+			c.try(c.Node(1), "systemctl", "poweroff")
+			time.Sleep(20 * time.Second)
+			c.awaitResourceOn("r2", c.Node(2))
+			time.Sleep(time.Second) // Let the witness take a sample.
+		})
+	}
+}
+
+// The stop commands of these services fail only because their daemons are already gone.
+func TestDeadDaemonCausesNoFencing(t *testing.T) {
+	const stop = "ExecStop=/bin/kill $MAINPID\n"
+	remaining := idleService + "RemainAfterExit=yes\n" + stop
+	script := daemonScript("kill $(cat $pid)")
+	for _, tc := range []struct{ name, file, text, command string }{
+		{"plain unit", "vip.service", idleService + stop, "systemctl kill vip"},
+		{"remaining unit", "vip.service", remaining, "sleep 12; systemctl kill vip"},
+		{"script", "/etc/init.d/vip", script, "kill $(cat /run/vip.pid)"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			if moveAddressUnit(t, map[string]string{tc.file: tc.text}, tc.command) {
+				t.Error("the node was fenced although the daemon was gone")
+			}
+		})
+	}
+}
