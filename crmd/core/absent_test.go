@@ -96,8 +96,8 @@ func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
 	}
 }
 
-// A node without a controller cannot stop its resources. A fence device's report of
-// success therefore counts only if the node leaves the ring.
+// A node without a controller cannot stop its own resources. If a fence device reports success for such a node, the
+// cluster must not consider the node fenced until it has left the ring.
 func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
 	c := formedCluster(t, 2430, fencedConfig())
 	c.devicesLie = true

@@ -9,9 +9,11 @@ import (
 	"time"
 )
 
-// A node with two power supplies boots as soon as the first supply is switched on again. If the node then becomes the
-// DC, it takes over its own unfinished fencing. It knows only the last step of that fencing, so it cannot tell
-// whether the fencing ended its current boot or an earlier one.
+// A rebooted node must stay in the cluster if it becomes the DC and takes over its own unfinished fencing.
+//
+// This can happen to a node with two power supplies, which boots as soon as the first supply is switched on again.
+// The node sees only the last step of the fencing, so it cannot tell whether the fencing applies to its current boot
+// or an earlier one.
 func TestRebootedNodeSurvivesTakingOverItsOwnFencingAsDC(t *testing.T) {
 	config := strings.NewReplacer(
 		"</resources>", `<primitive id="second" class="stonith" type="`+harmlessAgent+`"/></resources>`,

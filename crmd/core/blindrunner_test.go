@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// A node without its messaging daemon cannot see that the target has returned, or that the ring has lost quorum.
+// A node that is waiting to run a fence device must cancel the fencing if its messaging daemon dies. Without that
+// daemon, the node would not notice if the target returned or the ring lost quorum.
 func TestNodeCancelsDelayedFencingWhenItsMessagingDaemonDies(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
@@ -18,7 +19,7 @@ func TestNodeCancelsDelayedFencingWhenItsMessagingDaemonDies(t *testing.T) {
 	c.runFor(5 * time.Second)
 	c.split(map[int]int{n.i: 1})
 	c.runFor(5 * time.Second)
-	c.killMessaging(runner.i, time.Hour) // This also ends the split.
+	c.killMessaging(runner.i, time.Hour) // This also heals the network partition.
 	c.runFor(time.Minute)
 	c.wantFencings(n.name, 0)
 }

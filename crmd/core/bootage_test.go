@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// A node joins while the fence agent is running for its startup fencing. The node is then lost before it has been
-// probed. The agent's success counts as a fencing of that node only if the machine is known to have been up before
-// the agent started.
+// A node joins while its startup fencing is in progress, and is lost again before it has been probed. The node must
+// be fenced a second time, unless it is known to have booted before the fence agent started.
 func TestStartupFencingDoesNotApplyToLaterBoot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		bootAge  time.Duration

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// An executor that has lost its journal counts its calls from 1 again. A result that the controller makes up must not
-// look newer than the operations that follow it.
+// An executor that has lost its journal restarts its call IDs at 1. A failure that an administrator then injects must
+// get a call ID from the new sequence. With a higher ID, the failure would look newer than the operations that
+// recover the resource.
 func TestSyntheticFailureIsRecoveredAfterJournalLoss(t *testing.T) {
 	c := newCluster(t, 2, 3, onlyR0OnNode3(fencedConfig())).bootAndSettle()
 	n := c.nodes[2]

@@ -74,7 +74,8 @@ func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 	}
 }
 
-// If an executor obeyed the faulty plan, the checker would see the resource on two nodes.
+// The test corrupts the transition graph so that starts no longer wait for stops or fencing. Those starts must be
+// refused, and the refusal must not count as a resource failure.
 func TestPlanWithoutOrderingCannotStartAResourceTwice(t *testing.T) {
 	for _, fault := range []func(*cluster, int){(*cluster).requestShutdown, func(c *cluster, i int) { c.split(map[int]int{i: 1}) }} {
 		c := formedCluster(t, 10, fencedConfig())

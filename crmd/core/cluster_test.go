@@ -114,7 +114,7 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 		return n
 	}
 	c.runFor(5 * time.Minute)
-	if n := tries(); n != 10 { // stonith-max-attempts
+	if n := tries(); n != 10 { // the default value of stonith-max-attempts
 		c.fatalf("%d attempts in ten minutes", n)
 	}
 	c.runFor(10 * time.Minute)
@@ -253,9 +253,10 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	}
 }
 
-// Node B is isolated first. Then B returns and node A is isolated, so B is part of a new
-// majority. The DC of that majority saw A leave long ago, but must still wait for A to
-// stop its resources.
+// A newly formed majority must give the nodes of the previous majority time to stop their resources.
+//
+// The DC is isolated first. Later it forms a majority with a second node, and the third node is isolated instead. The
+// DC lost contact with the third node long ago, but that node has only just lost quorum.
 func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formedCluster(t, 130+seed, unfencedConfig())

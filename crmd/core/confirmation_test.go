@@ -12,8 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The DC's machine is paused before it has read an administrator's confirmation that a node is down. That node boots,
-// takes over r0 and is lost. The DC then resumes and announces the confirmation.
+// An administrator's confirmation that a node is down must not apply to a later boot of that node.
+//
+// The DC's machine is paused before it has read the confirmation. Meanwhile the node boots, takes over r0 and is lost
+// again. The DC then resumes and announces the outdated confirmation.
 func TestDelayedConfirmationDoesNotApplyToTheNextBoot(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.deadDevice = "fence"

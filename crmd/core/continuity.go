@@ -11,14 +11,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// While a controller is outside the quorate partition, an absent node can join that partition and start resources.
-// The controller must therefore distrust its records of absent nodes after it has missed a quorum. It can miss a
-// quorum without noticing any loss of quorum: a paused machine goes from one quorate ring straight to the next,
-// although the other nodes may have formed a quorum in between.
+// While a controller is outside the quorate partition, a node that it believes to be down can join that partition and
+// start resources. The controller must therefore distrust its records of absent nodes whenever the other nodes may
+// have had quorum without it. This is called a missed quorum.
+//
+// A controller can miss a quorum without ever seeing quorum lost. For example, a paused machine goes from one quorate
+// ring straight to the next, although the other nodes may have formed their own ring in between.
 
 // keptQuorum reports whether this node had quorum throughout a change of the ring. It counts only the votes of nodes
-// that are known to have stayed with this node. A node without a controller is ignored, because only the membership of
-// the controllers' process group shows whether a node has been in another ring meanwhile.
+// that are known to have stayed in the same ring as this node. That knowledge comes from the controllers' process
+// group, so the votes of nodes without a controller are not counted.
 func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	v := c.view
 	var doubtful uint32
@@ -31,9 +33,10 @@ func (c *Core) keptQuorum(left []messaging.MemberChange) bool {
 	return doubtful == 0 || v.Quorum.TotalVotes >= v.Quorum.Quorum+doubtful
 }
 
-// hasOldMemberWithoutController reports whether a node that was also in the previous ring has no controller. Such a
-// node may have been in another ring meanwhile, and its vote may have given that ring the quorum to fence this node.
-// The nodes that have just entered the ring are ignored, because this node's earlier quorum did not depend on them.
+// hasOldMemberWithoutController reports whether any node is in both the previous and the current ring but runs no
+// controller. Such a node could have joined another ring in between without being noticed, and given that ring the
+// quorum to fence the local node. Nodes that have just entered the ring are ignored, because the local node's earlier
+// quorum did not depend on their votes.
 func (c *Core) hasOldMemberWithoutController(entered []*peer.Node) bool {
 	return slices.ContainsFunc(c.view.Peers.All(), func(n *peer.Node) bool {
 		return n.Ring && !n.Online() && !slices.Contains(entered, n)

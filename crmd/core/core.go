@@ -30,14 +30,14 @@ type Core struct {
 	joinRequested   bool // JoinGroup has been emitted
 	warnedNoFencing bool // the warning about a two_node cluster without fencing has been logged
 	handingOver     bool // this DC has started an election to hand over its role
-	missedTakeover  bool // absent nodes may have taken over since this node last had quorum
+	missedTakeover  bool // absent nodes may have taken over resources since this node last had quorum
 	dcState         wire.DCState
 	trial           rollbackCountdown
 	daemons         *daemons
-	// votedAfter is this controller's uptime when it cast its most recently delivered vote. It gives an upper bound on
-	// the age of later messages: the ring orders all messages, so none that follows the vote was delivered anywhere
-	// before the vote was cast. The time at which a message is read gives no such bound, because the controller may
-	// have a backlog.
+	// votedAfter is this controller's uptime at the moment when it sent its latest election vote that has been
+	// delivered. It limits how old the following messages can be. All nodes receive messages in the same order, so a
+	// message that follows the vote reached every node after this time. The time of reading a message cannot serve
+	// this purpose, because the message may have waited in a backlog.
 	votedAfter time.Duration
 	// replacesDCUntil is the time until which this node tries to replace a DC that runs an older release.
 	replacesDCUntil time.Duration

@@ -80,7 +80,8 @@ func TestPartlyFencedNodeIsUnfencedAfterADCChange(t *testing.T) {
 	}
 }
 
-// Without provides=unfencing, only an administrator unfences nodes.
+// If the fence device lacks provides=unfencing, the cluster does not unfence nodes by itself. A fenced node must
+// count as cut off from storage until an administrator unfences it.
 func TestManualUnfencingEndsStorageFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(fencedConfig(), "fence_sim", "fence_disk", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]

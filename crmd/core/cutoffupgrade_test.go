@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// Node3 is cut off from its disks while all nodes run the second release, and r0 keeps running on
-// it. That release writes no cut_off attribute, and its fencing history lists no cut-off nodes.
-// The other nodes are then upgraded one at a time. When the stack of node3 starts again, the machine
-// must reset itself instead of being unfenced.
+// A rolling upgrade must not make the cluster forget that node3 was fenced from storage while it still runs r0. When
+// the cluster stack on node3 starts again, the machine must reset itself instead of being unfenced.
+//
+// The fencing happens while all nodes run Quorate's second release. That release records storage fencing neither in
+// the cut_off attribute nor in the fencing history's list of cut-off nodes.
 func TestUpgradeDoesNotUnfenceNodeThatStillRunsServices(t *testing.T) {
 	for name, upgraded := range map[string][]int{"control without an upgrade": nil, "all peers upgraded": {0, 1, 3, 4}} {
 		t.Run(name, func(t *testing.T) {

@@ -88,8 +88,8 @@ func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) 
 	return strings.Join(names, " ")
 }
 
-// failingNames returns the names of the given daemons that have been unusable for withdrawAfter, except those that
-// have returned and have not failed since the last check.
+// failingNames returns the names of the given daemons that have been unusable for withdrawAfter and are still
+// failing. A daemon is still failing if it is down now or has failed since the last check.
 func (d *daemons) failingNames(now time.Duration, among ...step.Daemon) string {
 	isRepaired := func(name step.Daemon) bool { return !d.outages[name].IsFailing(d.checkedAt) }
 	return d.unusableNames(now, withdrawAfter, slices.DeleteFunc(slices.Clone(among), isRepaired)...)
@@ -186,7 +186,7 @@ func (c *Core) checkDaemons() {
 	if names != "" {
 		d.unfitUntil = v.Now.Mono + avoidDCFor
 		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
-			c.handingOver = false // An earlier election may have found no better node.
+			c.handingOver = false // Try again, even if an earlier election found no better DC.
 		}
 		c.handOver()
 	}
@@ -195,8 +195,9 @@ func (c *Core) checkDaemons() {
 	c.setDaemonTimer()
 }
 
-// escalateLongOutages takes the steps that cannot be undone. An outage lasts until its daemon has stayed up for a
-// while, and the node may be given resources meanwhile. These steps therefore begin only while a daemon still fails.
+// escalateLongOutages takes the irreversible steps after a long daemon outage, such as withdrawing the node from the
+// cluster or requesting its fencing. It begins those steps only if the daemon is still failing. An outage formally
+// continues until the daemon has stayed up for a while, and by then the recovered node may be running new resources.
 func (c *Core) escalateLongOutages() {
 	now, d := c.view.Now.Mono, c.daemons
 	if d.unusableNames(now, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon) == "" {
@@ -210,7 +211,8 @@ func (c *Core) escalateLongOutages() {
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
 		c.dc != nil && vital != "":
-		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
+		// This node is still the DC but cannot do the DC's work. If it is asked to shut down, it must therefore stop
+		// its resources on its own.
 		c.node.ShutDownWithoutDC()
 	}
 	// A node that has asked to be fenced is about to exit anyway.

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Many agents end other actions by running their monitor and returning its exit code. For a degraded service, that
-// code is 190.
+// Many agents finish an action such as demote or stop by running their monitor and returning its exit code. These
+// tests cover exit code 190, which a monitor returns for a degraded service.
 
 func TestDegradedExitCodeFromDemoteCountsAsSuccess(t *testing.T) {
 	c, promoted := withPromotedInstance(t)

@@ -60,8 +60,9 @@ func TestResourceIsStoppedIfItIsDeletedBeforeItsProbe(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// An administrator takes a service out of the cluster without stopping it.
-func TestDeletedResourceKeepsRunningAfterItsCleanup(t *testing.T) {
+// An administrator deletes a resource in maintenance mode and then refreshes it. Its service must keep running after
+// maintenance mode ends.
+func TestDeletedResourceKeepsRunningAfterRefresh(t *testing.T) {
 	withAndWithout(t, "deletion before a probe", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node1", "r1")).bootAndSettle()
 		on := c.runningOn("r0")

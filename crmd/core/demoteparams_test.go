@@ -15,8 +15,9 @@ func dbState(value string) string {
 	return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
 }
 
-// The parameter "state" identifies the service. A demotion with another value finds nothing, and leaves the instance
-// promoted. The resource r0 must keep running while any instance is promoted.
+// After a parameter change, a demotion must use the old parameters. The agent finds its service by the parameter
+// "state", so a demotion with the new value would leave the instance promoted. The test checks that r0, which the
+// promoted instance depends on, stops only after a real demotion.
 func TestDemotionFindsItsInstanceAfterParameterChange(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("old"), 1)
 	config = strings.Replace(config, "<constraints/>",
@@ -59,7 +60,8 @@ func TestDemoteAndNotifyUseParametersOfRunningInstance(t *testing.T) {
 	}
 }
 
-// cibsecret deletes a secret when it moves the value back into the CIB.
+// When cibsecret moves a secret parameter back into the CIB, it deletes the stored secret. A demotion must then get
+// the new value, because the old reference to the secret no longer works.
 func TestDemotionWorksAfterSecretIsDeleted(t *testing.T) {
 	config := strings.Replace(withPromotable(fencedConfig(), ""), `type="Stateful">`, `type="Stateful">`+dbState("lrm://"), 1)
 	c := newCluster(t, 8, 3, config).bootAndSettle()

@@ -47,9 +47,12 @@ func (c *devicePair) stopInMaintenanceMode(n *simNode) {
 
 func sbdPairConfig() string { return strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1) }
 
-// Node2 is idle and cut off, so it counts as fenced without being reset. Node1 stops its stack in maintenance mode.
-// Node2 then gets the device's vote, and knows neither of the maintenance nor of the retracted record. The simulation
-// fails the test if r0 runs on both nodes.
+// A node that shuts down with running resources must leave its watchdog armed if an absent peer could still get the
+// quorum device's vote.
+//
+// Node2 is isolated but idle, so it survives its watchdog fencing. Node1 then stops its cluster stack in maintenance
+// mode, and node2 gets the vote. Node2 has seen none of this, so it still assumes that node1's watchdog will fire.
+// The simulation fails the test if r0 runs on both nodes.
 func TestWatchdogStaysArmedIfAbsentNodeCanGetDeviceVote(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]

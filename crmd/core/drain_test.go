@@ -27,8 +27,8 @@ func (c *cluster) allLeft() bool {
 	return true
 }
 
-// Each node requests its shutdown slightly after the previous one, so the last request may go to a DC that is
-// leaving.
+// Each node requests its shutdown slightly after the previous one. All shutdowns must complete, even if a request
+// goes to a DC that is already leaving.
 func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formedCluster(t, 700+seed, unfencedConfig())
@@ -203,7 +203,7 @@ func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 	}
 }
 
-// The DC shuts down while a scheduler run and a start are in progress and an attribute keeps changing.
+// The DC must complete its shutdown even if a scheduler run and a start are in progress and a node attribute changes.
 func TestBusyDCShutsDown(t *testing.T) {
 	for seed := range uint64(5) {
 		c := formedCluster(t, 1130+seed, withFastMonitors(unfencedConfig()))

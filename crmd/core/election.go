@@ -47,9 +47,9 @@ func (c *Core) awaitVotes() {
 	v.Emit(step.SetTimer{Name: timerElection, At: v.Now.Mono + v.Options.Duration("election-timeout")})
 }
 
-// shrinkRound removes departed members from the current election round. If the DC has left,
-// choosing its successor requires a vote from every remaining member. That includes members whose
-// votes arrived too late when the round was decided by timeout.
+// shrinkRound removes departed members from the current election round. If the DC has left, the round needs a vote
+// from every remaining member to choose a successor. If the round was decided by timeout earlier, some of those votes
+// may be missing, and the round waits for them again.
 func (c *Core) shrinkRound() {
 	e := c.view.Election
 	wasDecided := e.Decided()
@@ -108,7 +108,7 @@ func (c *Core) onElectionTimeout() {
 	}
 	c.awaitVotes()
 	if slices.Contains(missing, v.Member) {
-		return // This controller's own vote is missing, so leave the request to one that has voted.
+		return // Only a controller whose own vote has arrived may ask to end the round.
 	}
 	v.Log(step.Warn, "some controllers have not voted; deciding the election without them", "members", len(missing))
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
@@ -279,7 +279,8 @@ func (c *Core) followsOlderDC() bool {
 // requires that. The vote is changed even if the current DC is to keep its role, because the same votes decide the
 // successor when that DC leaves.
 func (c *Core) preferOverOlderReleases(vote *wire.Vote) {
-	// A node that has just booted is often the DC of its own ring. It must not interrupt the cluster's DC.
+	// A node that has just booted is often alone in its ring, and therefore a DC. When it joins the cluster, it must
+	// not displace the cluster's DC.
 	isNewcomer := c.dc != nil && !c.view.Settled
 	if !isNewcomer && c.outranksOlderReleases() {
 		vote.FeatureSet = preferredFeatureSet

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The votes of two members are lost, so the election is decided by timeout with only the DC's vote.
-// When the DC then crashes, no vote remains from which to choose a successor.
+// The votes of two members are lost, so the election is decided by timeout with only the DC's vote. When the DC then
+// crashes, the two members must vote again and elect a successor promptly.
 func TestDCIsReplacedIfOnlyLateVotersRemain(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	old := c.dc()

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// Release 70c3bf3 makes its executor forget everything before the stack stops, so its journal names no resource.
-// The simulation's checker fails this test if r0 is started on a second node.
+// The cluster must find a service that kept running through a restart of the cluster stack, even if the executor's
+// journal lists no resources. Release 70c3bf3 leaves such a journal when it stops. The simulation fails the test if
+// r0 is started on a second node.
 func TestServiceIsFoundAfterAStackRestartWithAnEmptyJournal(t *testing.T) {
 	for name, probes := range map[string]string{"probes enabled": "true", "probes disabled": "false"} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// A node without quorum begins to fence itself. Quorum returns while the fence device is waiting for its delay.
+// A node without quorum begins to fence itself. If quorum returns during the fence device's delay, the fencing must
+// be canceled.
 func TestSelfFencingIsCanceledWhenQuorumReturnsDuringTheDelay(t *testing.T) {
 	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))

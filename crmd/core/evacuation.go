@@ -53,9 +53,9 @@ func (c *Core) noteEvacuationProgress(n *peer.Node, report *wire.JoinConfirm) {
 	}
 }
 
-// noteImmovableResources restarts the timeout of a node's evacuation if the DC is idle although the node still has
-// resources. The DC has then decided to leave those resources in place, for example because they are unmanaged or
-// blocked. The node is thus not delaying any recovery.
+// noteImmovableResources extends the deadline for moving resources off a node if the DC is idle and resources remain
+// there. An idle DC has decided to leave those resources in place, for example because they are unmanaged or blocked.
+// No recovery is waiting for the node, so the deadline should not expire.
 func (c *Core) noteImmovableResources() {
 	v := c.view
 	for _, n := range v.Peers.All() {

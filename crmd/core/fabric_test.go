@@ -119,7 +119,8 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// With these random seeds, a DC requests a fencing and loses its role before the fence device acts.
+// With these random seeds, a DC requests a storage fencing and loses its role before the fence device acts. The next
+// DC must still unfence the target.
 func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
@@ -127,14 +128,15 @@ func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	}
 }
 
-// With this random seed, the executor dies during a start, and the node's daemons are restarted
-// before any controller learns of the start.
+// With this random seed, the executor dies during a start, and the node's daemons are restarted before any controller
+// learns of the start. A probe must then find out whether the resource is running.
 func TestProbeResolvesAnInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
 
-// If no DC ever learns that a member was cut off from its disks, only the periodic device
-// check reveals the problem. An administrator then has to unfence the node.
+// This test injects random faults into clusters that use storage fencing. In some runs, no DC learns that a member
+// was cut off from its disks. Only the periodic device check then reveals the problem, and an administrator has to
+// unfence the node.
 func TestRandomFaultsAreSafeWithFabricFencing(t *testing.T) {
 	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port")).runRandomFabricFaults()

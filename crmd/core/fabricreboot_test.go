@@ -22,8 +22,9 @@ func (c *cluster) failStopOn(n *simNode) {
 	delete(c.failures, "r0 stop "+n.name)
 }
 
-// A stop fails, and the node reboots and joins during the delay of a storage fence device. The failed stop
-// has ended with the earlier boot, and no agent has started yet.
+// A node is to be fenced from storage after a failed stop, but it reboots and rejoins during the fence device's
+// delay. The fencing must be canceled, because the reboot has stopped the resource and the fence agent has not
+// started yet.
 func TestDelayedStorageFencingIsCanceledAfterAReboot(t *testing.T) {
 	c := newCluster(t, 1, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.configure("resources", deviceParameter("pcmk_delay_base", "60s"))
@@ -55,9 +56,9 @@ func TestMinorityCancelsDelayedFencingAfterFailedStop(t *testing.T) {
 // A stop fails, the fence device hangs, and the DC ends up in a minority. The majority fences the node, which reboots
 // and returns to service. The minority must not fence the node again.
 //
-// With some seeds, the fenced node is the majority's DC and crashes before it has handed over that role. The majority
-// then loses quorum before any DC has recorded the fencing. When the node returns and restores quorum, the DC must
-// wait for the node's controller. It must not act on the failed stop from before the reboot.
+// With some seeds, the fenced node is the majority's DC, and it crashes before it has handed over that role. The
+// remaining nodes then lose quorum before the fencing is recorded. When the rebooted node restores quorum, the new DC
+// must wait for that node's controller to join, instead of fencing the node again for the old failed stop.
 func TestMinorityDoesNotRepeatTheFencingForAFailedStop(t *testing.T) {
 	for seed := uint64(1); seed <= 10; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { fenceForFailedStopAcrossSplit(t, seed) })

@@ -46,15 +46,17 @@ func TestExpiryOfFailureDoesNotEraseTheNextOne(t *testing.T) {
 	}
 }
 
-// A transition clears an expired failure without waiting for the clearing to finish. The transition ends while the
-// next scheduler run is in progress.
+// Clearing an expired failure of r0 must not delay the recovery of r1. In this test, the transition that clears the
+// failure ends while the next scheduler run is in progress. The transition does not wait for the clearing to finish.
 func TestExpiryOfFailureDoesNotDelayRelatedResources(t *testing.T) {
 	c := withExpiringFailure(t, 1500*time.Millisecond)
 	c.crashResource("r1")
 	c.waitFor("the recovery of r1", 30*time.Second, c.runsOnce("r1"))
 }
 
-// A changed parameter makes the scheduler clear every failure of r0 until r0 is restarted.
+// The scheduler normally clears a resource's failures if its parameters have changed since it started. An unmanaged
+// resource is never restarted, so its failure must be kept. Otherwise the scheduler would keep clearing the failure
+// in a loop.
 func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setMeta("r0", "is-managed", "false")

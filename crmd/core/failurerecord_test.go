@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The administrator corrects a parameter, which clears the failure. The executor still has the
-// failed result, and reports it to a new controller or after its own restart.
+// An administrator corrects a parameter, which clears a failed start. The executor still has the failed result, and
+// reports it again when the controller or the executor restarts. The failure must stay cleared.
 func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
 	restarts := map[string]func(c *cluster){
 		"controller": func(c *cluster) { c.killCRM(0, 100*time.Millisecond) },
@@ -43,7 +43,8 @@ func TestClearedFailureStaysClearedAfterARestart(t *testing.T) {
 	}
 }
 
-// Both monitors of r0 fail before the scheduler runs, and one of the failures is to be ignored.
+// Both monitors of r0 fail before the scheduler runs, and one of them has on-fail=ignore. The other monitor's failure
+// must still cause a recovery.
 func TestIgnoredFailureDoesNotHideAnother(t *testing.T) {
 	const first = `<op id="r0m" name="monitor" interval="10s"/>`
 	const ignored = `<op id="r0n" name="monitor" interval="11s" on-fail="ignore"/>`

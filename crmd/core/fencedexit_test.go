@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A device falsely reports success for a member that is just leaving in maintenance mode. The exit of its
-// controller does not confirm the fencing, because the resources keep running.
+// A fence device falsely reports success for a member that is shutting down in maintenance mode. The exit of the
+// member's controller must not count as proof of the fencing, because its resources keep running.
 func TestExitInMaintenanceDoesNotConfirmAFencing(t *testing.T) {
 	maintenance := func(c *cluster, value string) {
 		c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="`+value+`"/></cluster_property_set>`)

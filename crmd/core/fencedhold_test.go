@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The controllers learn that a fenced member has left only after the new ring has waited for the quorum device.
-// That wait does not show that the node survived its fencing.
+// A new ring may wait for the quorum device before it reports that a fenced member has left. The DC must allow for
+// that wait, and must not conclude that the member survived and has to be fenced again.
 func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 	const token, consensus = 800 * time.Millisecond, 960 * time.Millisecond
 	for _, hold := range []time.Duration{0, 8500 * time.Millisecond, 18 * time.Second, time.Minute} {
@@ -26,7 +26,8 @@ func TestWaitForQuorumDoesNotRepeatFencing(t *testing.T) {
 	}
 }
 
-// The ring should drop a fenced node within its timeouts. A node that stays longer may have survived its fencing.
+// If a fenced node stays in the ring for longer than the ring's timeouts can explain, it may have survived. It must
+// then be fenced again.
 func TestFencingIsRepeatedIfTheNodeLeavesTooLate(t *testing.T) {
 	for _, hold := range []time.Duration{0, 18 * time.Second} {
 		t.Run(hold.String(), func(t *testing.T) {

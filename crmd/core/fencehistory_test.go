@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The DC sends its history with a join offer just after it has announced a fencing. The group has not delivered the
-// announcement yet.
-func TestHistoryOfTheDCDoesNotAbandonItsNewFencing(t *testing.T) {
+// The DC sends its fencing history just after it has announced a new fencing, so the history does not list that
+// fencing yet. A member that receives the history must not conclude that the new fencing was abandoned.
+func TestNewFencingStaysPendingAfterHistorySync(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	dc := c.dc()
 	member, target := c.nodes[(dc.i+1)%3], c.nodes[(dc.i+2)%3]

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node asks to be fenced because of a daemon outage. During the fencing delay, the node that runs the fence device
-// ends up in a minority, so it cannot see that the daemon works again.
+// A node asks to be fenced because its executor is down. During the fencing delay, the node that runs the fence
+// device ends up in a minority. That node must cancel the fencing, because it can no longer see whether the target
+// has recovered.
 func TestMinorityCancelsDelayedFencingAfterDaemonOutage(t *testing.T) {
 	c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 	n := c.nodeRunning("r1")
@@ -55,7 +56,7 @@ func (c *cluster) wantNoRunBy(runner *simNode) {
 	}
 }
 
-func TestMinorityDropsTheDelayedFencingOfAnAbsentClient(t *testing.T) {
+func TestMinorityCancelsDelayedFencingIfRequesterIsUnreachable(t *testing.T) {
 	for _, action := range []string{"reboot", "off"} {
 		c := newCluster(t, 1, 5, fencedConfig()).bootAndSettle()
 		dc := c.dc()

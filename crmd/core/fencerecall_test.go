@@ -50,7 +50,7 @@ func TestMemberIsNotFencedIfTheCauseEndsDuringTheDelay(t *testing.T) {
 	}
 }
 
-func TestDelayedFencingOfAClientOutlastsTheClustersCause(t *testing.T) {
+func TestClientFencingProceedsWhenClusterCancelsItsOwnRequest(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: n.name, Action: "reboot"})
@@ -60,7 +60,7 @@ func TestDelayedFencingOfAClientOutlastsTheClustersCause(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-func TestMemberIsFencedIfTheCauseReturns(t *testing.T) {
+func TestMemberIsFencedIfTerminateIsClearedAndSetAgain(t *testing.T) {
 	c, n := withDelayedFencing(t)
 	c.terminate(n)
 	c.spare(n)
@@ -82,8 +82,9 @@ func TestUnrelatedChangesDoNotPostponeADelayedFencing(t *testing.T) {
 	c.wantFencings(n.name, 1)
 }
 
-// A client may fence without quorum. No plan contains that fencing, so no plan can end it.
-func TestNewPlansDoNotPostponeAClientsFencingWithoutQuorum(t *testing.T) {
+// A client may request a fencing without quorum, although the scheduler would not. New scheduler runs must neither
+// cancel nor delay the client's fencing.
+func TestSchedulerRunsDoNotDelayClientFencingInMinority(t *testing.T) {
 	withControl(t, "new plans", func(t *testing.T, replans bool) {
 		c, n := withDelayedFencing(t)
 		survivor := c.dc()

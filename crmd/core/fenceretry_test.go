@@ -23,7 +23,8 @@ func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
 	c.awaitRecovery(time.Minute)
 }
 
-// The cluster has given up on a fencing, and the device is repaired during the last backoff.
+// The cluster has reached stonith-max-attempts, and an administrator corrects the fence device during the backoff
+// after the last attempt. The cluster must then try the device again.
 func TestRepairedDeviceIsTriedAfterTheLastBackoff(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceOK = func(string) bool { return false }

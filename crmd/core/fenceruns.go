@@ -20,10 +20,10 @@ func (c *Core) RecheckFence(a step.RunFence) error { return c.node.RecheckFence(
 
 // ownRuns returns the fence device runs that this node reports in its vote, or nil if it has none.
 //
-// The report of a run includes the target's boot ID only if the target cannot have rebooted and started resources
-// unnoticed. Normally the target cannot: either this controller would have seen the reboot, or the target's partition
-// would have fenced this node. The boot ID is omitted if some fence device may leave its target running, because this
-// controller could then have survived its own fencing.
+// Each report includes the target's boot ID only if that ID is certain to be current. Normally it is: had the target
+// rebooted and started resources, this controller would have seen the reboot or been fenced by the target's
+// partition. With watchdog or storage fencing, however, this controller could have survived being fenced, so the boot
+// ID is omitted.
 func (c *Core) ownRuns() *wire.FenceRuns {
 	v := c.view
 	runs := v.Fences.OwnRuns(v.Now.Mono)

@@ -37,7 +37,8 @@ func (c *cluster) isFencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
-// The DC begins its own fencing and is killed before it receives the result.
+// The DC begins its own fencing and is killed before it receives the result. The client must be told of the success,
+// and the next DC must not repeat the fencing.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 500+seed, fencedConfig())
@@ -61,7 +62,8 @@ func TestDCIsFencedOnlyOnce(t *testing.T) {
 	}
 }
 
-// The DC is fenced because its own stop failed, and is killed before it receives the result.
+// The DC is fenced because a stop failed on its node, and is killed before it receives the result. The next DC must
+// not repeat the fencing.
 func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formedCluster(t, 530+seed, fencedConfig())
@@ -91,7 +93,8 @@ func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	}
 }
 
-// The DC's controller, which may also be running the fence device, dies during a fencing.
+// The DC's controller dies during a fencing, possibly while it is running the fence device itself. The fencing must
+// still complete, and must not remain pending on any node.
 func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formedCluster(t, 560+seed, fencedConfig())
@@ -102,15 +105,16 @@ func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 		c.killCRM(dc.i, 200*time.Millisecond)
 		c.waitFor("failover", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(10 * time.Second)
-		if n := c.fenced[lost.name]; n > 2 || n == 0 { // The result of a run is lost if its controller dies.
+		// A second fencing is allowed, because the first result may be lost.
+		if n := c.fenced[lost.name]; n > 2 || n == 0 {
 			c.fatalf("%s fenced %d times", lost.name, n)
 		}
 		c.checkNoPendingFencing()
 	}
 }
 
-// A fenced machine keeps running if the fence device only cuts off its storage or network, or
-// reports a false success.
+// A node that learns of its own fencing must stop its controller or reset itself, as fence-reaction says. A node can
+// survive its fencing if the device only cuts off its storage or network, or reports a false success.
 func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
@@ -201,8 +205,8 @@ func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	}
 }
 
-// The target reboots and joins before its device answers. It was in another partition, so the DC has never seen
-// it.
+// The fencing target reboots and joins before the fence device reports success. The target must stay a member,
+// although the DC never saw its previous boot, which was in another partition.
 func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencedConfig())
@@ -227,7 +231,8 @@ func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	}
 }
 
-// The DC shuts down cleanly while a slow device is running and the device's target reboots.
+// The DC shuts down cleanly while a slow fence device is rebooting another node. That node must be fenced only once,
+// and the DC not at all.
 func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 	for seed := range uint64(16) {
 		c := formedCluster(t, 630+seed, fencedConfig())

@@ -119,8 +119,9 @@ func TestMemberIsNotFencedWhenCIBRefusesNodeStateWrite(t *testing.T) {
 	}
 }
 
-// The future DC is isolated while node3's controller restarts, so it misses the join of node3. After the partition
-// heals, it takes over before the current DC has become idle.
+// A new DC must keep node3's transient attributes even if it has missed node3's join. It misses the join because it
+// is isolated while node3's controller restarts. After the partition heals, it takes over before the previous DC has
+// become idle.
 func TestNewDCKeepsTheAttributesOfANodeWhoseJoinItMissed(t *testing.T) {
 	c := formedUnderNode1(t, 2)
 	dc, next, n := c.dc(), c.nodes[1-c.dc().i], c.nodes[2]

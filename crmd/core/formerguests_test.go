@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// replaceContainer replaces a resource in one step, so that the guest r gets another container. The new
-// machine boots only after the former one has stopped.
+// replaceContainer swaps the container resource of the guest node r. It deletes the resource at xpath and creates the
+// one in xml, in a single CIB write. The new guest machine boots only after the old one has stopped.
 func (c *cluster) replaceContainer(r *simNode, container, xpath, xml string) {
 	c.slow[r.far.container+" stop"] = 10 * time.Second
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {

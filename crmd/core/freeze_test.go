@@ -11,8 +11,9 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// Node5 was shut down, and boots into a minority with node4. The majority is fencing node4, but the poison pill is
-// delayed.
+// With no-quorum-policy=freeze, a minority must not move a resource to a node that has just booted. Here node5 boots
+// into a minority with node4. The majority still considers node5 shut down, and fences only node4, with a delayed SBD
+// poison pill.
 func TestFrozenMinorityMovesNoResourceToNewlyBootedNode(t *testing.T) {
 	for name, boots := range map[string]bool{"control": false, "node boots": true} {
 		t.Run(name, func(t *testing.T) {

@@ -14,8 +14,8 @@ func TestGuestFailureWhileConnectingCausesNoBan(t *testing.T) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
 		host := inner.far.host
-		// The start of the connection waits until after the guest's next monitor, and then
-		// returns "not running".
+		// Make the start of the guest's connection fail with "not running". The start is slow enough for the guest's
+		// next monitor to run first.
 		c.failures["inner start "+host.name], c.slow["inner start"] = 7, 11*time.Second
 		c.crashRemote(inner)
 		c.waitFor("it boots", time.Minute, func() bool { return inner.up })

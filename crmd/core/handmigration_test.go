@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// An administrator moves a guest's machine by hand in maintenance mode, and refreshes the resources. The guest stays
-// connected throughout.
+// In maintenance mode, an administrator migrates a guest node's virtual machine by hand and refreshes the resources.
+// The guest stays connected throughout. When maintenance mode ends, the guest and its resources must keep running.
 func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
 	for _, probe := range []time.Duration{0, 5 * time.Second} {
 		withControl(t, "a migration, and probes of "+probe.String(), func(t *testing.T, migrates bool) {
@@ -36,7 +36,8 @@ func TestGuestSurvivesMigrationByHandInMaintenanceMode(t *testing.T) {
 	}
 }
 
-// The maintenance ends while the container's probe is pending. The guest must count as running meanwhile.
+// Maintenance mode ends while the probe of a guest node's container is pending. The guest must count as running until
+// the probe has finished.
 func TestGuestSurvivesAnInterruptedProbeOfItsContainer(t *testing.T) {
 	for name, interrupt := range map[string]func(c *cluster, host *simNode){
 		"second refresh":     func(c *cluster, _ *simNode) { c.cleanUp(crmd.CleanupRequest{}) },

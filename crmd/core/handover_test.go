@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The migration is abandoned, so r0 must stop on both nodes and start again on the remote
-// node "far". Meanwhile the connection to "far" must move off the node that shuts down.
+// A migration of r0 away from the remote node "far" is abandoned, and the cluster node that hosts the connection to
+// "far" shuts down at the same time. The connection must move to another node. The resource must stop on both the
+// source and the target, and start again on "far".
 func TestMigrationSurvivesShutdownOfRemoteConnectionHost(t *testing.T) {
 	c := clusterMidMigration(t, "far")
 	c.wantR0On("far")

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A stop is queued behind a running start when the DC changes. The configuration no longer shows the timeout with
-// which that start began.
+// A stop is queued behind a slow start when the DC changes. The new DC must wait for the start's original timeout,
+// even if the timeout has since been lowered or the resource deleted.
 func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	for name, edit := range map[string]func(c *cluster){
 		"resource deleted": func(c *cluster) {
@@ -41,7 +41,8 @@ func TestNewDCHonorsOriginalTimeoutOfRunningOperation(t *testing.T) {
 	}
 }
 
-// A notification has no pending record, so the new DC does not know what the stops are queued behind.
+// Stops are queued behind slow notifications when the DC changes. The new DC must not let the stops time out,
+// although it cannot see the notifications, which the CIB does not record as pending.
 func TestNewDCWaitsForStopsThatAreQueuedBehindNotifications(t *testing.T) {
 	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.Replace(config, `<op id="db-promoted"`, `<op id="n" name="notify" interval="0" timeout="600s"/><op id="db-promoted"`, 1)
@@ -58,8 +59,8 @@ func TestNewDCWaitsForStopsThatAreQueuedBehindNotifications(t *testing.T) {
 	}
 }
 
-// A probe is repeated after an executor restart, and then the controller restarts too. The new controller does not
-// know the probe's original transition key.
+// A probe is repeated after an executor restart, and then the controller restarts too and loses the probe's
+// transition key. When the probe finds the resource running, that result must not count as a failure.
 func TestResourceKeepsRunningWhenRepeatedProbeFindsItActive(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")

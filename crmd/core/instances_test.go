@@ -44,13 +44,14 @@ func TestStopUsesOldParametersAfterRefreshDuringPromotion(t *testing.T) {
 	t.Run("executor restart", func(t *testing.T) { scenario(t, func(_ *cluster, n *simNode) { n.restartExecutorInOrder() }) })
 }
 
-// r0OnNode1 runs r0 on node1 and everything else on node2. The DC is node3.
+// r0OnNode1 returns a configuration that places r0 on node1 and all other resources on node2. The DC is node3.
 func r0OnNode1() string {
 	return preferNode(preferNode(fencedConfig(), "node1", "r0"), "node2", "r1", "r2", "fence")
 }
 
-// A running resource begins to fail its monitor and its stop, and the administrator refreshes it.
-func TestFailedStopAfterRefreshStillCountsAsActive(t *testing.T) {
+// An administrator refreshes a running resource whose monitor and stop both fail. The refresh erases the history, but
+// the failed stop must still get the node fenced.
+func TestFailedStopAfterRefreshCausesFencing(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 		c.runFor(time.Second)
@@ -91,9 +92,9 @@ func TestRestartedControllerKnowsARefreshedResource(t *testing.T) {
 	})
 }
 
-// A probe that cannot check a resource does not make the cluster start a second copy, which the
-// cluster's checker would report.
-func TestUncheckedResourceIsStoppedAfterARefresh(t *testing.T) {
+// After a refresh, the probe of a running resource returns "invalid parameter" or "not installed". The cluster must
+// stop the resource on that node before it starts the resource elsewhere.
+func TestResourceIsStoppedIfProbeFailsAfterRefresh(t *testing.T) {
 	for _, exit := range []int{2, 5} {
 		c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 		c.runFor(time.Second)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Each stop must free the node's only slot for the next stop. If it did not, the transition would end early, and only
-// a new plan could continue the work.
+// With a job limit of one, all stops on a node must still run in one transition. If a finished stop did not free the
+// node's job slot, the transition would end early and the scheduler would have to run again.
 func TestJobLimitOfOneDoesNotEndTransitionEarly(t *testing.T) {
 	const stops = 4
 	c := newCluster(t, 2, 3, fencedConfig()).withSlowStops(stops, 5*time.Second).bootAndSettle()

@@ -40,8 +40,8 @@ func TestReloadKeepsTheRoleOfDegradedInstance(t *testing.T) {
 	}
 }
 
-// The resource r0 depends on the promoted instance. It is stopped before that instance only if the scheduler knows
-// that the failed instance is promoted.
+// The scheduler must still know that an instance is promoted after the instance has failed. The test checks this with
+// r0, which depends on the promoted role and must therefore stop before the instance does.
 func TestFailedInstanceIsDemotedBeforeItStops(t *testing.T) {
 	reload := func(c *cluster, n *simNode) {
 		c.slow["db reload-agent"] = 5 * time.Second

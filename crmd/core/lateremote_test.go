@@ -41,8 +41,10 @@ func remoteBesideStorageFencing(t *testing.T, size int) (c *cluster, dc *simNode
 	return c, dc
 }
 
-// The DC is isolated while it waits for the slow power switch of a remote node. The other nodes complete the
-// operation, connect the rebooted node and start r0 there. The DC returns and then receives its device's answer.
+// A DC that returns from isolation must not apply an outdated fencing result to a remote node.
+//
+// The DC is isolated while it waits for the remote node's slow power switch. The other nodes complete the fencing,
+// reconnect the rebooted node and start r0 there. The DC receives the switch's answer only after it has returned.
 func TestReturningDCDoesNotApplyOldFencingToRemoteNode(t *testing.T) {
 	for name, size := range map[string]int{"three nodes": 3, "two_node": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -72,8 +74,8 @@ func (c *cluster) fenceFailsOn(n *simNode) {
 	c.dropMessage = func(_, to *simNode, m *wire.Message) bool { return to == n && m.FenceRun != nil }
 }
 
-// announceAsFormerDC sends the success of a fencing that the cluster has not seen begin. The DC of another partition
-// sends such a result if its device answers just as the partitions merge.
+// announceAsFormerDC announces a successful fencing that the cluster has never heard of. It imitates the DC of
+// another partition whose fence device answers just as the partitions merge.
 func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	c.send(from, &wire.Message{FenceEvent: &wire.FenceEvent{
 		ID: "old", Target: target, Action: "reboot", Device: "fence", Client: "stonith_admin", Origin: from.name,
@@ -81,7 +83,8 @@ func (c *cluster) announceAsFormerDC(from *simNode, target string) {
 	}})
 }
 
-// The DC of another partition announces an old fencing result for a remote node that is connected.
+// The DC of another partition announces an old fencing result for a remote node that is connected. The remote node
+// must keep its resources.
 func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	c := withEditedRemotes(t)
 	c.announceAsFormerDC(c.nodes[(c.dc().i+1)%3], "far")
@@ -91,9 +94,9 @@ func TestOldFencingDoesNotApplyToConnectedRemoteNode(t *testing.T) {
 	}
 }
 
-// An old fencing result for a member arrives from another partition. The result names no boot, so nothing shows that
-// the member has rebooted and been unfenced since the device acted. The ring breaks again before the member has
-// stopped its resources.
+// An old fencing result for a member arrives from another partition. The result has no boot ID, so the cluster cannot
+// tell that it is outdated. The member is then isolated before it has stopped its resources. The cluster must fence
+// the member, instead of taking its departure as proof that the old fencing worked.
 func TestNodeDepartureDoesNotConfirmOldFencing(t *testing.T) {
 	for name, config := range map[string]string{"power": fencedConfig(), "storage": withStorageFencing(fencedConfig())} {
 		t.Run(name, func(t *testing.T) {

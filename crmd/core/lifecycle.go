@@ -173,15 +173,16 @@ func (c *Core) reconcile(replaced bool) {
 func (c *Core) reconcileAccess(r *nodes.Record, state *etree.Element, isDown, replaced bool) {
 	v := c.view
 	unfenced := v.Seen.Attr(r.ID, "#node-unfenced")
-	// The cut_off attribute may be stale, because a DC of an older release does not clear it. Ignore the attribute
-	// if the node has a resource history, which shows that it has rejoined, unless its unfencing is marked as revoked.
+	// The cut_off attribute may be stale, because a DC of an older release does not clear it. Trust the attribute in
+	// two cases only: the node is down and has no resource history, so it has not rejoined; or its unfencing is
+	// marked as revoked.
 	if document.Get(state, nodes.CutOffAttr) == "true" && (isDown && !v.HasHistory(r.ID) || unfenced == "0") {
 		r.AwaitsUnfencing = true
 	}
 	switch {
 	case unfenced == "" || unfenced == "0":
 	case r.AwaitsUnfencing && unfenced == r.Unfencing:
-		if replaced { // The CIB comes from a partition that does not know of the fencing.
+		if replaced { // The new CIB comes from a partition that does not know that the node was fenced.
 			c.node.RestoreCutOff(r.ID, document.Get(state, "uname"))
 		}
 	case !r.AwaitsUnfencing, r.Is(nodes.Member) && !r.Away():

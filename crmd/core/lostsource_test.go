@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// An executor loses its history when it is stopped cleanly. The record of the migration
-// therefore disappears from the source node, although that node is not fenced.
+// The executor on the source node of an abandoned migration restarts cleanly, which erases the record of the
+// migration without any fencing. The cluster must still find the resource on the target node.
 func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
@@ -24,8 +24,8 @@ func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	}
 }
 
-// The source node of a migration is the DC. It stops r0 locally, and dies before the target node receives the command
-// to stop r0.
+// The source node of an abandoned migration is also the DC. It stops r0 locally, and its controller dies before the
+// target node is told to stop r0. The next DC must still find r0 on the target.
 func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	c := clusterMidMigration(t, "node2")
 	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {

@@ -145,9 +145,10 @@ func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	}
 }
 
-// isStillLost reports whether a node was lost with active resources, and has returned but not joined yet. A clean exit
-// of its controller then says nothing about those resources, which may belong to an earlier boot. It is safe to disregard
-// that exit, because it could just as well have happened unseen, a moment before the node returned.
+// isStillLost reports whether a node was lost with active resources, and has returned but not joined yet. If the
+// controller of such a node exits cleanly, the exit does not prove that the resources have stopped, because they may
+// belong to an earlier boot. Ignoring the exit is safe: the node is then treated as if its controller had exited just
+// before the node returned.
 func (c *Core) isStillLost(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)

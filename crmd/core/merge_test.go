@@ -47,8 +47,8 @@ func (c *cluster) allJoined() bool {
 	return true
 }
 
-// If the CIB is replaced during an election between two DCs, both send join offers. The losing DC does not accept
-// the winner's offer yet.
+// All nodes must join promptly after a merge, whenever the CIBs are merged. If the CIB is replaced during the
+// election, both DCs send join offers, and the winner's offer arrives before the loser is ready to accept it.
 func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formedCluster(t, 500+seed, unfencedConfig())
@@ -113,7 +113,7 @@ func TestUnjoinedMemberAnnouncesItself(t *testing.T) {
 	}
 }
 
-// Votes arrive late because messaging is slow, and one controller hangs and never votes.
+// An election must finish even if one controller never votes and the other votes arrive very late.
 func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
 	c := formedCluster(t, 602, unfencedConfig())
 	silent := (c.dc().i + 1) % 3

@@ -99,7 +99,7 @@ func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.M
 	case m.Vote != nil:
 		speakers.Heard(from, m.Vote.Speaks)
 		c.identify(n, nodes.Introduction{Boot: m.Vote.BootID, Run: m.Vote.Boot, Uptime: m.Vote.Uptime, BootAge: m.Vote.BootAge})
-		n.Sheds = m.Vote.Max >= 2 // After losing quorum, the first release waits for the DC to stop resources.
+		n.Sheds = m.Vote.Max >= 2 // Since protocol version 2, a node without quorum stops its resources on its own.
 	case m.Offer != nil:
 		speakers.Heard(from, m.Offer.Speaks)
 	case m.JoinRequest != nil:

@@ -66,7 +66,8 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 	}
 }
 
-// The resource arrives on the target, and the source is lost before it has recorded a result.
+// A migrating resource arrives on the target node, and the source node is lost before it has recorded a result. The
+// cluster must probe the target to find the resource.
 func TestMigrationTargetIsProbedAfterSourceIsLost(t *testing.T) {
 	for name, tc := range map[string]struct {
 		config     string

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A DC of an earlier release has unfenced node3, and has left its cut_off attribute set because
-// it does not know that attribute. Later the stacks of two nodes restart in maintenance mode.
+// A stale cut_off attribute must not make a node reset itself when its cluster stack restarts in maintenance mode.
+// The attribute goes stale if the node is unfenced by a DC of an earlier release, which does not know the attribute.
 func TestStaleStorageFencingAttributeCausesNoReset(t *testing.T) {
 	for name, cutOff := range map[string]string{"control with a cleared attribute": "false", "stale attribute": "true"} {
 		t.Run(name, func(t *testing.T) {
@@ -53,9 +53,8 @@ func TestUnusableDaemonIsShownWhileAnOlderNodeIsAMember(t *testing.T) {
 	c.waitFor("the end of the report", 10*time.Second, func() bool { return c.attrOf(n.name, crmd.AttrUnusableDaemons) == "" })
 }
 
-// Node3 stopped its stack in maintenance mode while all nodes ran the second release. That release
-// disarms the watchdog, but the CIB still shows the watchdog as armed. The other nodes' controllers
-// have since been upgraded.
+// Upgraded nodes must not rely on the watchdog of a node that shut down in maintenance mode before the upgrade. In
+// that case, Quorate's second release disarms the watchdog but leaves it recorded as armed in the CIB.
 func TestWatchdogDoesNotFenceANodeThatDetachedBeforeAnUpgrade(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

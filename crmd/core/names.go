@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file follows changes in which node IDs have which names.
+// This file tracks changes in the mapping from node IDs to node names.
 
 // setRingView passes a quorum view to the peer cache, and returns the nodes that have left and entered the ring. If an
 // absent node's ID gets another name, its lifecycle record is dropped, because it may describe another machine.
@@ -41,9 +41,11 @@ func (c *Core) nodeNames() map[messaging.NodeID]string {
 	return names
 }
 
-// learnName gives a node the name in its vote. That name takes precedence over this node's nodelist, which may not have
-// been reloaded since the machine was replaced. Otherwise the former machine would be fenced in its place. An older
-// release keeps voting with its former name after it was renamed, so its vote only supplies a missing name.
+// learnName updates a node's name from its election vote. The vote overrides the local nodelist, which may still name
+// a machine that has been replaced. With the outdated name, the cluster would fence the wrong machine.
+//
+// A vote from an older release is used only if the node has no name yet, because such a release keeps sending its old
+// name after a rename.
 func (c *Core) learnName(n *peer.Node, vote *wire.Vote) {
 	v := c.view
 	switch {

@@ -14,7 +14,7 @@ func (c *cluster) shutDownWithoutDC(n *simNode) {
 	c.waitFor("shutdown", time.Minute, n.hasLeft)
 }
 
-// releaseR0 takes r0 out of the cluster and leaves its service running.
+// releaseR0 removes r0 from the cluster's control and leaves its service running.
 func (c *cluster) releaseR0() {
 	c.setClusterOption("maintenance-mode", "true")
 	c.deleteElement("prefer-r0")
@@ -30,7 +30,7 @@ func onlyR0OnNode3(config string) string {
 	return preferNode(preferNode(config, "node3", "r0"), "node1", "r1", "r2")
 }
 
-func TestNodeWithoutDCLeavesNoLongerManagedServiceRunning(t *testing.T) {
+func TestShutdownWithoutDCDoesNotStopServiceRemovedFromCluster(t *testing.T) {
 	for name, cause := range map[string]func(c *cluster, n *simNode){
 		"shutdown":       (*cluster).shutDownWithoutDC,
 		"loss of quorum": func(c *cluster, n *simNode) { c.split(map[int]int{n.i: 1}) },
@@ -46,8 +46,9 @@ func TestNodeWithoutDCLeavesNoLongerManagedServiceRunning(t *testing.T) {
 	}
 }
 
-// The last node of a cluster that is stopped one node at a time has no quorum.
-func TestNoLongerManagedServiceDoesNotKeepWatchdogArmed(t *testing.T) {
+// The nodes shut down one at a time, so the last node has no quorum. It still runs a service that the cluster no
+// longer manages. That service must not cause a watchdog reset.
+func TestServiceRemovedFromClusterDoesNotKeepWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, onlyR0OnNode3(watchdogConfig()))
 	c.releaseR0()
 	c.stopNodesInTurn()

@@ -19,7 +19,8 @@ func withUnusableR0(t *testing.T, config string, exitCode int) *cluster {
 	return c
 }
 
-// The scheduler reads both "invalid parameter" and "not installed" as "stopped". So must the node.
+// The scheduler considers a resource stopped if its probe returns "invalid parameter" or "not installed". The node's
+// controller must do the same, so that the node can shut down cleanly.
 func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 	for name, exitCode := range map[string]int{"invalid parameter": 2, "not installed": 5} {
 		t.Run(name+"/watchdog", func(t *testing.T) { withUnusableR0(t, watchdogConfig(), exitCode).stopNodesInTurn() })
@@ -34,7 +35,8 @@ func TestUnrunnableResourceDoesNotDisturbShutdown(t *testing.T) {
 	}
 }
 
-// An administrator gets rid of a probe failure by turning off the probes on that node and cleaning up.
+// An administrator clears a probe failure by disabling probes on that node and refreshing the resource. The node must
+// then be able to shut down cleanly.
 func TestClearedProbeFailureDoesNotDisturbTheShutdown(t *testing.T) {
 	for _, restart := range []string{"none", "controller"} {
 		for _, dc := range []string{"with a DC", "without a DC"} {

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// A node of release 70c3bf3 acknowledges a canceled operation as if it had succeeded.
+// A node of release 70c3bf3 acknowledges a canceled stop as if it had succeeded. The DC must not run the actions that
+// depend on that stop.
 func TestStopCanceledByOlderNodeDoesNotCountAsSuccess(t *testing.T) {
 	const monitor = `<op id="r1m"`
 	config := strings.Replace(fencedConfig(), monitor, `<op id="r1s" name="stop" interval="0" start-delay="5s"/>`+monitor, 1)

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// Node3 has stopped its stack in maintenance mode, so it neither feeds a watchdog nor watches the SBD disks. The fence
-// device is started on node2, whose release does not read self-fencing records and would report success.
+// A node of an older release must not be trusted to run SBD or watchdog fencing, because it reports success without
+// checking that the target can reset itself. Here the fence device is started on such a node. The target, node3, has
+// shut down in maintenance mode and no longer uses its watchdog or the SBD disks.
 func TestOlderReleaseDoesNotFenceDisarmedNode(t *testing.T) {
 	watchdog := fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_watchdog"/>`)
 	for name, config := range map[string]string{

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The DC's machine is paused while a node that was cut off is stopping its resources. That node returns, takes over
-// r0 and is lost. The DC sees only one departure, which must not confirm the old fencing.
+// The DC's machine is paused just after a node was fenced from storage. During the pause, that node stops its
+// resources, rejoins, takes over r0 and is lost again. When the DC resumes, it sees only that the node has left. It
+// must not take that as confirmation of the old fencing.
 func TestDepartureDuringPauseDoesNotConfirmOldFencing(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.slow["r0 stop"] = 3 * time.Second

@@ -97,8 +97,8 @@ func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
 	}
 }
 
-// A start is still queued in the controller when the executor restarts. Then another node
-// becomes the DC.
+// A start is still queued in the controller when the executor restarts. The CIB must keep showing the start as
+// pending, so that a new DC knows of it.
 func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
@@ -206,8 +206,8 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// A new controller rebuilds its history from the executor. The executor keeps fewer
-// records than the previous controller wrote to the CIB.
+// A restarted controller rebuilds its operation history from the executor, which keeps fewer records than the CIB
+// has. A later monitor failure must still cause a recovery.
 func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
 	c := formedCluster(t, 9, preferNode(fencedConfig(), "node3", "r0"))
 	c.runFor(time.Minute)

@@ -13,7 +13,7 @@ import (
 func TestQueuedMonitorDoesNotCountAsFailed(t *testing.T) {
 	const primitive = `<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="%[1]s-m" name="monitor" interval="10s" timeout="5min"/></operations></primitive>`
-	mounts := []string{"nfs1", "nfs2", "nfs3", "nfs4"} // as many as the executor monitors at a time
+	mounts := []string{"nfs1", "nfs2", "nfs3", "nfs4"} // enough to occupy all of the executor's monitor slots
 	config := fencedConfig()
 	for _, id := range mounts {
 		config = strings.Replace(config, "</resources>", fmt.Sprintf(primitive, id)+"</resources>", 1)

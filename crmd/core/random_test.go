@@ -220,5 +220,6 @@ func (c *cluster) checkHistoriesMatchCIB() {
 	}
 }
 
-// A DC hands over its role while it is writing its own history, and the next DC uses the same join ID.
+// With this seed, a DC hands over its role in the middle of its own join, and the next DC happens to use the same
+// join ID. The former DC must still be able to join.
 func TestFormerDCJoinsAfterAnEarlyHandover(t *testing.T) { randomCluster(t, 91004) }

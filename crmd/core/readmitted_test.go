@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// readmitUnderAnotherDC cuts node5 off from its disks while it has no controller. All other controllers but one then
-// restart and forget the fencing. One of them, as the DC, admits and unfences node5, which then runs r0. The function
-// returns the witness, which is the only node that remembers the fencing.
+// readmitUnderAnotherDC returns a cluster in which node5 was fenced from storage, has been unfenced, and runs r0
+// again. It also returns the witness, which is the only node that remembers the fencing.
+//
+// Node5 has no controller during the fencing, and the other three controllers restart afterward. One of those three
+// is the DC when node5 rejoins.
 func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	t.Helper()
 	c = diskCluster(t, 5, "stop")
@@ -38,8 +40,9 @@ func readmitUnderAnotherDC(t *testing.T) (c *cluster, witness *simNode) {
 	return c, witness
 }
 
-// electWitness makes the witness the successor of the current DC. It causes an election, so that the witness can vote
-// now that it is fit for the role again. That vote wins as soon as the current DC leaves.
+// electWitness ensures that the next DC is the witness returned by readmitUnderAnotherDC. The witness last voted
+// while it was unfit to be the DC, so the method restarts a controller to cause a new election. The witness's new
+// vote wins as soon as the current DC leaves.
 func (c *cluster) electWitness() {
 	c.killCRM(3, 100*time.Millisecond)
 	c.runFor(5 * time.Second)

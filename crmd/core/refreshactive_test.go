@@ -60,7 +60,8 @@ func TestRefreshFindsActiveResourceOnRemoteNode(t *testing.T) {
 	}
 }
 
-// An administrator disables discovery on a node because the agent does not work there.
+// An administrator sets resource-discovery=never for a node on which the probe fails. After a refresh, the resource
+// must not be probed there again.
 func TestDisablingDiscoveryEndsFailedProbes(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")

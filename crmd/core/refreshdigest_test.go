@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The history is erased during a demotion. The demotion's result then fills the history, so the probe that would have
-// recorded the instance's parameters does not run.
+// A parameter change must restart an instance even if its history was erased during a demotion. In that case, the
+// demotion's result becomes the only history, and no probe runs to record the instance's parameters.
 func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 	for name, erase := range map[string]func(c *cluster, n *simNode){
 		"refresh": func(c *cluster, _ *simNode) { c.startRefresh(cloned) },

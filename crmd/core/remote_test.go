@@ -142,7 +142,7 @@ func TestGuestNodeIsRecoveredByRestartingItsContainer(t *testing.T) {
 func TestRandomFaultsAreSafeWithRemoteNodes(t *testing.T) {
 	forEachSeed(t, *simSeeds/4, func(t *testing.T, seed uint64) {
 		c := newRandomCluster(t, seed)
-		c.config = fencedConfig() // A guest would keep running if its host were only cut off from its disks.
+		c.config = fencedConfig() // Use power fencing, because storage fencing would leave a host's guests running.
 		c.withRemotes([]string{"", reconnects}[seed/3%2])
 		c.runRandomFaults(func(i int) {
 			switch r, kind := c.remotes[i%2], c.rng.IntN(14); {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// An upkeep is a way to leave the connection of a remote or guest node unmanaged, followed by an event that
-// disconnects the node while its resources keep running.
+// An upkeep is a maintenance scenario for a remote or guest node. The scope field says how the node's connection
+// becomes unmanaged. The event field says what then disconnects the node while its resources keep running.
 type upkeep struct{ node, scope, event string }
 
 var upkeeps = []upkeep{

@@ -30,8 +30,8 @@ func (c *cluster) movePromotedRoleAway() {
 	c.modify("constraints", `<rsc_location id="lead" score="-INFINITY"/>`)
 }
 
-// restartRemoteDaemon stops the daemon of a remote or guest node and starts it again. Like the real daemon, it repeats
-// its request until it is released.
+// restartRemoteDaemon stops the daemon of a remote or guest node and starts it again. Like the real daemon, it
+// repeats its shutdown request until the cluster closes the connection.
 func (c *cluster) restartRemoteDaemon(r *simNode) {
 	for limit := c.now + time.Minute; r.far.holder != ""; c.runFor(time.Second) {
 		if c.now > limit {
@@ -135,7 +135,8 @@ func TestFailedStartOnDisconnectedNodeBlocksItsDependents(t *testing.T) {
 	}
 }
 
-// Maintenance mode begins while an operation is running on a remote or guest node. That node's daemon then restarts.
+// Maintenance mode begins while an operation is running on a remote or guest node, and that node's daemon then
+// restarts. Nothing on the node may count as failed afterward.
 func TestRemoteDaemonRestartInMaintenanceFailsNothing(t *testing.T) {
 	for action, begin := range map[string]func(c *cluster, rsc string){
 		"stop":    func(c *cluster, rsc string) { c.setMeta(rsc, "target-role", "Stopped") },

@@ -21,7 +21,7 @@ func TestResourceDoesNotReturnToDrainedNodeWhileItsConnectionStops(t *testing.T)
 				for limit := c.now + time.Minute; r.far.holder != "" && c.now < limit; {
 					c.runFor(time.Millisecond)
 				}
-				c.cutRemote(r, time.Minute) // The daemon exits once it is released.
+				c.cutRemote(r, time.Minute) // The remote daemon exits once the cluster has disconnected.
 				c.runFor(5 * time.Second)
 				if stops := c.countLogged("stopped " + rsc); stops != 1 || c.runningOn(rsc) == "" {
 					c.fatalf("%s was stopped %d times, and runs on %q", rsc, stops, c.runningOn(rsc))

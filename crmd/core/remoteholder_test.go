@@ -42,7 +42,8 @@ func TestRemoteNodeSurvivesNodeLossWhileItsConnectionMoves(t *testing.T) {
 	}
 }
 
-// The remote daemon stops cleanly while the cluster node that hosts its connection is in maintenance.
+// A remote node must not be fenced if its daemon stops cleanly, even while the cluster node that hosts its connection
+// is in maintenance.
 func TestOrderlyRemoteDaemonStopCausesNoFencing(t *testing.T) {
 	withControl(t, "the holder is in maintenance", func(t *testing.T, maintained bool) {
 		c := withEditedRemotes(t)
@@ -55,7 +56,7 @@ func TestOrderlyRemoteDaemonStopCausesNoFencing(t *testing.T) {
 		for limit := c.now + time.Minute; far.far.holder != "" && c.now < limit; {
 			c.runFor(time.Millisecond)
 		}
-		c.cutRemote(far, time.Hour) // The daemon exits once it is released, and the machine keeps running.
+		c.cutRemote(far, time.Hour) // The remote daemon exits after the disconnection, but its machine keeps running.
 		if c.runFor(5 * time.Minute); c.fenced["far"] > 0 {
 			c.fatalf("far was fenced after an orderly stop of its daemon")
 		}
@@ -127,9 +128,9 @@ func TestResourcesSurviveReconnectionToSameAddress(t *testing.T) {
 	}
 }
 
-// A connection must refuse another machine while the former machine still runs resources. The node that holds the
-// connection dies before it can move the resources off the remote node. The next holder therefore connects to the new
-// address at once.
+// If a remote node's address changes to a different machine, the connection must fail while the old machine still
+// runs resources. In this test, the connection's host dies before those resources can be stopped, so the next host
+// tries the new address at once.
 func TestNewRemoteMachineIsRefusedWhileOldOneIsActive(t *testing.T) {
 	withControl(t, "the address belongs to another machine", func(t *testing.T, replaced bool) {
 		c := withAddressedRemote(t)

@@ -31,7 +31,8 @@ func TestRemoteDaemonMayStopWhileRemoteNodeIsInMaintenance(t *testing.T) {
 				for limit := c.now + time.Minute; r.far.holder != "" && c.now < limit; {
 					c.runFor(time.Millisecond)
 				}
-				c.cutRemote(r, 5*time.Minute) // The daemon exits once it is released, and the machine keeps running.
+				// The remote daemon exits after the disconnection, but its machine keeps running.
+				c.cutRemote(r, 5*time.Minute)
 				if c.runFor(6 * time.Minute); r.gen > 0 {
 					c.fatalf("%s was switched off after an orderly stop of its daemon", name)
 				}

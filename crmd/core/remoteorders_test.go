@@ -20,8 +20,8 @@ func bootWithEditedRemotes(t *testing.T, edits ...string) *cluster {
 	return c
 }
 
-// The resource r2 stands for something that the connection needs, such as a route or the remote
-// node's virtual machine. It may not run on the remote node.
+// A remote connection is ordered after r2, which stands for a route or the remote node's virtual machine. All
+// resources must start, even if r2 has to be probed on the remote node. A constraint bans r2 from running there.
 func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
 	withControl(t, "r2 may be probed on the remote node", func(t *testing.T, probed bool) {
 		discovery := map[bool]string{false: "never", true: "always"}[probed]
@@ -32,7 +32,8 @@ func TestConnectionStartsAfterTheResourceThatItNeeds(t *testing.T) {
 	})
 }
 
-// The resource r2 stands for the storage of the guest's container. No constraint mentions the guest.
+// A guest node's container is ordered after r2, which stands for its storage. When r2's node crashes, r2 must be
+// recovered and the container restarted at most once, even if no constraint bans r2 from the guest.
 func TestContainerDoesNotStartWithoutTheResourceThatItNeeds(t *testing.T) {
 	withControl(t, "r2 is allowed in the guest", func(t *testing.T, allowed bool) {
 		constraints := `<rsc_location id="l1" rsc="r1" node="node1" score="1000"/><rsc_order id="ord" first="r2" then="vm"/>

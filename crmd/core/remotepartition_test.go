@@ -58,9 +58,9 @@ func TestFrozenPartitionRestartsNothingOnARemoteNode(t *testing.T) {
 	})
 }
 
-// Both halves of a split cluster may run resources in this test. Just before the split, the DC tells the holder of
-// the remote connection to start r2 on the remote node, or to migrate r2 there. The holder then loses the fencing
-// race.
+// A fencing race must not cause r2 to run twice. Quorum is ignored, so both halves of the split cluster may run
+// resources. Just before the split, the host of a remote connection is told to start r2 on the remote node, or to
+// migrate r2 there. That host then loses the race.
 func TestFencingRaceCausesNoDuplicateStartOnRemoteNode(t *testing.T) {
 	for _, action := range []string{"start", "migrate_to"} {
 		t.Run(action, func(t *testing.T) {

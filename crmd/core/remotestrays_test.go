@@ -43,7 +43,8 @@ func TestAbsentRemoteNodeIsFencedAfterRefresh(t *testing.T) {
 	c.waitFor("r0 elsewhere", 10*time.Minute, func() bool { return !far.up && c.allRunning() })
 }
 
-// The end of a connection erases the remote node's history, but r0 and r1 keep running.
+// When a remote node disconnects in maintenance mode, its history is erased but its resources keep running. The
+// cluster must find them after it reconnects, even with resource-discovery=never.
 func TestResourceWithoutDiscoveryIsFoundAfterAReconnection(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		withControl(t, "resource-discovery=never on "+name, func(t *testing.T, never bool) {

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The node that holds the remote connection loses quorum. It stops r2, and then stops r0 on the remote node. The
-// other partition does not see those stops.
+// The host of a remote connection loses quorum, and stops r2 and then r0, which runs on the remote node. The majority
+// does not see those stops. Because r2 depends on r0, the majority must not start r2 until r0 is really running
+// again.
 func TestDependentResourceWaitsUntilStateOfRemoteNodeIsKnown(t *testing.T) {
 	for name, config := range map[string][]string{
 		"the holder has released the node":  nil,

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// The stop is repeated because the executor died. The second attempt succeeds while the
-// network is down. The controller learns of that success only from the snapshot that the
-// executor sends after another restart.
+// A stop on a remote node is repeated because the executor died. The second attempt succeeds while the network is
+// down, and the executor then restarts again. The controller must learn of the success from the new executor's
+// snapshot, so that the node is not fenced.
 func TestResultOfRepeatedStopSurvivesAnotherExecutorRestart(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, "")
 	c.slow["r0 stop"] = 2 * time.Second

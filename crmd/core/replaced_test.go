@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node's writes reach only its own copy of the CIB. That copy is then replaced with the DC's
-// copy.
+// A node writes its operation history to its own copy of the CIB only, and that copy is then replaced with the DC's.
+// The node must write its history again.
 func TestNodeRestoresHistoryAfterLocalCIBReplacement(t *testing.T) {
 	c := formedCluster(t, 1, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]

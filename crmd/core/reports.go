@@ -47,8 +47,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 	case e.Action == "on":
 		r.AwaitsUnfencing = r.AwaitsUnfencing && !v.EndsCutOff(e)
 	case !succeeded:
-		// The DC rejects a device's report of success by announcing a failure; see announceVerdict. No other kind of
-		// failure names a device, and no other kind cancels an earlier report of success.
+		// Only the DC's rejection of a device's reported success cancels that success; see announceVerdict. Such a
+		// rejection is recognized as a failure that names a device and is neither manual nor withdrawn.
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
@@ -80,9 +80,9 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLateFencing handles a fencing result that arrived after its target had rebooted. If the node has been lost
-// again since, the device may have switched off the rebooted machine. If [nodes.Record.ConfirmLate] accepts that
-// explanation, the node is marked as fenced and the method returns true.
+// confirmLateFencing handles a fencing result that arrived after its target had rebooted. If the target has since
+// been lost again, the fence device may have caused that second loss. [nodes.Record.ConfirmLate] decides whether it
+// is safe to assume so, and marks the node as fenced. The method reports whether the node was marked.
 func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The other nodes have stopped their stacks in maintenance mode, but their messaging daemons still vote. The last node
-// therefore has quorum, although its CIB daemon may refuse to change the configuration without the other replicas.
-func TestLastNodeReleasesItsSBDWatcherIfTheCIBRefusesTheRetraction(t *testing.T) {
+// The last node to shut down in maintenance mode must stop its SBD watcher and avoid a reset, even if it cannot
+// record that in the CIB. The node still has quorum, because the other nodes' messaging daemons keep voting. Their
+// CIB daemons have stopped, however, so configuration changes may be refused.
+func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size    int
 		refuses bool

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// An administrator renames a resource or takes it out of the cluster, and later gives its name to another service.
+// An administrator removes a resource from the cluster but leaves its service running, and later creates a different
+// resource with the same name. The cluster must not stop the old service.
 func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	withAndWithout(t, "restart", func(t *testing.T, restart bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()
@@ -30,8 +31,8 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 		if op := c.awaitAgent(n, "r0", "monitor", 5*time.Second); op.Interval > 0 {
 			c.fatalf("the new resource was not probed")
 		}
-		delete(c.failures, "r0 monitor node1") // The released service must not affect later probes.
-		c.check.stop("r0", n.name)             // The released service is not a copy of the new resource.
+		delete(c.failures, "r0 monitor node1") // The old service must not affect later probes.
+		c.check.stop("r0", n.name)             // The old service is not a copy of the new resource.
 		c.runFor(time.Minute)
 		if c.countLogged("node1 stopped r0") > 0 {
 			c.fatalf("the released service was stopped")
@@ -39,8 +40,8 @@ func TestReusingResourceNameDoesNotStopOldService(t *testing.T) {
 	})
 }
 
-// A resource is deleted in maintenance mode. A restart of the stacks loses the history, just as a refresh does. Only
-// the refresh releases the service.
+// A resource that is deleted in maintenance mode must be stopped when maintenance mode ends, even if a cluster
+// restart has erased its history. Its service is left running only if an administrator has refreshed the resource.
 func TestDeletedResourceIsStoppedUnlessRefreshed(t *testing.T) {
 	withAndWithout(t, "refresh", func(t *testing.T, refresh bool) {
 		c := newCluster(t, 2, 3, withAddress(r0OnNode1())).bootAndSettle()

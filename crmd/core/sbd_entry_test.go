@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Node1 has quorum throughout, so it must survive without its SBD disks while node2 restarts its stack. A ring that has
-// quorum without the device does not wait for the device's vote, so its first view usually lacks that vote.
+// Node1 has quorum throughout a restart of node2, so it must remain able to survive a loss of its SBD disks. That
+// must hold even if the quorum device's vote is missing from the first quorum view after node2 returns. The vote is
+// usually late, because a ring with both nodes does not wait for it.
 func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	for _, voteIsLate := range []bool{false, true} {
 		t.Run(fmt.Sprint("vote is late: ", voteIsLate), func(t *testing.T) {
@@ -38,9 +39,9 @@ func TestSBDDisksAreNotRequiredWhenAPeerEntersTheRing(t *testing.T) {
 	}
 }
 
-// Quorum depends on a member of the previous ring that has no controller. Node3 goes from the ring of all nodes
-// straight to a ring with node2. Node2 has no controller, so nothing reveals whether it has formed a quorum with node1
-// in between.
+// Node3 must not run without its SBD disks if its quorum depends on node2, which has no controller. When node1
+// disappears, node3 cannot tell whether node2 briefly formed a quorum with node1, which could then have sent node3 a
+// poison pill.
 func TestSBDDisksAreRequiredIfPeerHasNoController(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.requestShutdown(1)

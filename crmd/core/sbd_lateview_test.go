@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The group reports the new ring before the quorum view does. Echoes in that ring do not prove that the peer hears this
-// node, and with two_node the peer may be sending it a poison pill.
+// After a two_node cluster splits, each node must require its SBD disks, because its peer may be sending a poison
+// pill. That must hold even while the node's quorum view still lists the peer. The node keeps receiving its own
+// messages in the new ring, but that does not prove that the peer receives them.
 func TestSBDDisksAreRequiredWhileQuorumViewLags(t *testing.T) {
 	c := newCluster(t, 53, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode, c.deadDevice = true, "fence"

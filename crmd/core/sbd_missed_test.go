@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// reportReturnOf tells n that the given nodes come from another ring, so that they leave and join in one change.
+// reportReturnOf tells n that the given nodes have returned from another ring. It delivers one membership change that
+// lists them as having both left and joined.
 func (n *simNode) reportReturnOf(others ...*simNode) {
 	change := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: n.c.ring}, Members: n.known()}
 	for _, o := range others {

@@ -10,10 +10,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The target reboots in less than msgwait, and enters the ring without a controller. In these clusters, that change of
-// the ring looks like a missed quorum. The result must still count, because a second pill would keep the target's
-// controller from starting, and would fail because the target does not leave the ring.
-func TestPoisonPillCountsIfOnlyPeerRebootsQuickly(t *testing.T) {
+// An SBD fencing must succeed if the target reboots within msgwait and enters the ring without a controller. In these
+// two-node clusters, the survivor cannot rule out that the target had quorum in between, which normally invalidates a
+// fencing result. A second poison pill would not help, however. It would keep the target's controller from starting,
+// and would count as failed because the target stays in the ring.
+func TestTwoNodeSBDFencingSucceedsIfTargetRebootsQuickly(t *testing.T) {
 	config := withOption(sbdPairConfig(), "stonith-timeout", "150s")
 	t.Run("quorum is ignored", func(t *testing.T) {
 		c := newCluster(t, 53, 2, withOption(config, "no-quorum-policy", "ignore"))
@@ -27,7 +28,7 @@ func TestPoisonPillCountsIfOnlyPeerRebootsQuickly(t *testing.T) {
 	t.Run("quorum device and watchdogs", func(t *testing.T) {
 		c := newDevicePair(t, withOption(config, "stonith-watchdog-timeout", "10s"))
 		c.rebootPeerDuringMsgWait(func() {
-			// A ring that has quorum without the device does not wait for the device's vote.
+			// The quorum device's vote arrives late, because a ring with both nodes does not wait for it.
 			withVote := c.editView
 			c.editView = func(v *messaging.QuorumView) { withVote(v); v.TotalVotes-- }
 			c.bootWithoutController(1)

@@ -19,8 +19,9 @@ func withSlowSBD(t *testing.T) *cluster {
 	return c
 }
 
-// The target reboots in less than msgwait. Its messaging daemon enters the ring, but its executor and controller do not
-// start until the pill has expired. A second pill would make them wait again.
+// One poison pill must suffice if the target reboots within msgwait. The target's messaging daemon enters the ring at
+// once, but its executor and controller do not start until the pill has expired. A second pill would only delay them
+// again.
 func TestPoisonPillFencesNodeThatRebootsBeforeMsgWaitEnds(t *testing.T) {
 	c := withSlowSBD(t)
 	c.crash(2)

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// During a network split, a node stops its stack in maintenance mode and retracts its self-fencing record. The node
-// has quorum, but the other partition can fence too. That partition does not see the retraction, so it may still rely
-// on a poison pill.
+// A node that shuts down in maintenance mode must keep its SBD watcher running if another partition is able to fence
+// it. That applies even if the node has quorum. The other partition would not learn that the watcher has stopped, and
+// would still rely on a poison pill.
 func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	for name, size := range map[string]int{"two_node": 2, "quorum is ignored": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestSBDWatcherIsKeptIfAnotherPartitionCanFence(t *testing.T) {
 	}
 }
 
-// Both nodes stop in maintenance mode, together or in turn.
+// Both nodes shut down in maintenance mode, together or one after the other. Both must let their SBD watchers stop.
 func TestTwoNodeShutdownReleasesSBDWatchers(t *testing.T) {
 	for name, pause := range map[string]time.Duration{"together": 0, "in turn": 20 * time.Second} {
 		t.Run(name, func(t *testing.T) {

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// An isolated, idle node cannot know whether a live migration is bringing a resource to it. If it stopped watching the
-// disks, a poison pill would count as delivered although that resource keeps running.
+// An isolated, idle node must keep its SBD watcher at shutdown if any resource allows live migration. The node cannot
+// know whether a resource is migrating to it. Without the watcher, a poison pill would count as successful while that
+// resource kept running.
 func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
 	for name, tt := range map[string]struct {
 		size                  int
@@ -28,7 +29,7 @@ func TestPossibleMigrationTargetKeepsItsSBDWatcher(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := sbdClusterWithIdleNode2(t, tt.size, tt.allowMigrate)
 			n := c.nodes[1]
-			if tt.size == 2 { // Otherwise the shutdown would wait for the fencing of the peer.
+			if tt.size == 2 { // Maintenance mode keeps the shutdown from waiting for the peer to be fenced.
 				n.changeOption("maintenance-mode", "true")
 				c.runFor(time.Second)
 			}
@@ -58,7 +59,8 @@ func TestLastNodeOfStoppedClusterReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-// No resource can migrate to a node that has not had quorum since its stack started.
+// A node that has not had quorum since it started must let its SBD watcher stop at shutdown, because no resource can
+// be migrating to it.
 func TestNodeThatNeverHadQuorumReleasesItsSBDWatcher(t *testing.T) {
 	c := sbdClusterWithIdleNode2(t, 3, "true")
 	n := c.nodes[1]

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The target retracts its self-fencing record. The nodes that may run the fence device miss that change, because
-// their CIB daemons are dead or hung. The simulation fails the test if r0 runs on two nodes.
+// The fencing target records in the CIB that it no longer resets itself. The nodes that could run the fence device
+// miss that change, because their CIB daemons are dead or hung. They must not rely on their outdated CIB. The
+// simulation fails the test if r0 runs on two nodes.
 func TestSelfFencingRecordIsNotTrustedOnAnOutdatedCIB(t *testing.T) {
 	for name, dies := range map[string]bool{"dies": true, "hangs": false} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ func forEachMethod(t *testing.T, test func(c *cluster)) {
 	})
 }
 
-// coldStartWithoutNode3 reboots node1 and node2 with the configuration that node1 has stored.
+// coldStartWithoutNode3 reboots node1 and node2 with the configuration from node1's disk.
 func (c *cluster) coldStartWithoutNode3() {
 	stored := document.Clone(c.nodes[0].root)
 	stored.RemoveChild(document.Child(stored, "status"))
@@ -133,8 +133,8 @@ func TestColdStartRecoversWithoutCleanlyStoppedNode(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// Node3 stops its stack in maintenance mode, so it no longer resets itself. After a cold start, the other nodes must
-// not consider it fenced.
+// Node3 shuts down in maintenance mode, which leaves its resources running and turns off its self-fencing. After a
+// cold start, the other nodes must not assume that node3 has reset itself.
 func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -149,7 +149,8 @@ func TestDetachedNodeIsNotFencedAfterColdStart(t *testing.T) {
 	})
 }
 
-// The network fails after the DC has told node3 to leave, while the node's lease is still valid.
+// Node3 shuts down with an unmanaged resource, but gets no answer to the CIB write that says it no longer fences
+// itself. The other nodes may thus still rely on its watchdog or SBD watcher, so it must leave them active.
 func TestLeavingNodeStaysArmedUntilItsWriteIsAcknowledged(t *testing.T) {
 	forEachMethod(t, func(c *cluster) {
 		c.pinToNode3()
@@ -201,8 +202,8 @@ func TestLastNodeToStopInMaintenanceModeReleasesItsSBDWatcher(t *testing.T) {
 	}
 }
 
-// Node3 boots without a watchdog, but its self-fencing record still claims one. It must start nothing until it has
-// corrected that record.
+// Node3 boots without a watchdog, but the CIB still says that it has one. Node3 must start no resources until it has
+// corrected the CIB.
 func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -218,7 +219,8 @@ func TestNodeWithMissingWatchdogDelaysStarts(t *testing.T) {
 	c.waitFor("start", time.Minute, func() bool { return c.runningOn("r0") == "node3" })
 }
 
-// The target stops its stack while the poison pill is on its way, so it may never read the pill.
+// The target stops watching the SBD disks while a poison pill is being sent. The fencing must not count as
+// successful, because the target may never read the pill.
 func TestPoisonPillFailsIfTheTargetStopsWatchingMeanwhile(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.

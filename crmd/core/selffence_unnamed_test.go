@@ -31,8 +31,8 @@ func omitAbsentNodes(v *messaging.QuorumView) {
 	v.Nodes = slices.DeleteFunc(v.Nodes, func(n messaging.Node) bool { return !n.Member })
 }
 
-// Node3 stops its stack in maintenance mode and retracts its self-fencing record. After a cold start, the quorum view
-// does not name node3. A poison pill must still not count as fencing it.
+// Node3 shuts down in maintenance mode and records in the CIB that it no longer watches the SBD disks. A poison pill
+// must not count as fencing node3, even after a cold start in which the quorum view lacks node3's name.
 func TestPoisonPillDoesNotFenceUnnamedDetachedNode(t *testing.T) {
 	for name, edit := range map[string]viewEdit{"no names": omitAbsentNames, "no nodelist": omitAbsentNodes} {
 		t.Run(name, func(t *testing.T) {
@@ -68,7 +68,8 @@ func TestColdStartWithoutNodelistRecoversBySBD(t *testing.T) {
 	c.waitFor("recovery", 2*time.Minute, c.allRunning)
 }
 
-// Each half of the split has quorum and may send the other half a poison pill.
+// When a two_node cluster splits, each node has quorum and may send the other a poison pill. Both nodes must
+// therefore require their SBD disks, even if there is no nodelist to show that a peer is missing.
 func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c := newCluster(t, 54, 2, strings.Replace(fencedConfig(), "fence_sim", "fence_sbd", 1))
 	c.twoNode = true
@@ -85,7 +86,9 @@ func TestTwoNodesWithoutNodelistNeedSBDDisksDuringSplit(t *testing.T) {
 	c.wantSafeFromFencing(false, false)
 }
 
-// The restarted controller has never seen the other nodes, but they are waiting for its watchdog to reset its node.
+// The watchdog must reset an isolated node that could be a migration target, even after its controller has restarted.
+// Without a nodelist, the new controller sees no other nodes in the quorum view, but those nodes still rely on the
+// reset.
 func TestPossibleMigrationTargetIsResetWithoutNodelist(t *testing.T) {
 	c := clusterWithIdleNode3(t, "true")
 	c.editView = omitAbsentNodes

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The CIB daemon hangs on the node that runs the fence device, so that node misses that fencing gets enabled. Node3
-// does not watch the SBD disks, so a poison pill must not count as fencing it.
+// The node that runs the SBD fence device has a hung CIB daemon, so it does not see that fencing has been enabled.
+// Its poison pill must still not count as fencing node3, which does not watch the SBD disks.
 func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.killCRM(2, 100*time.Millisecond) // Another node becomes the DC.
@@ -27,8 +27,8 @@ func TestPoisonPillSenderDoesNotTrustOutdatedCIB(t *testing.T) {
 	c.wantNode3Unfenced()
 }
 
-// The CIB daemon of node3 hangs before the SBD device is added. If node3 has lost its disks, it can learn of a poison
-// pill only from the DC's command to run the device.
+// Node3 does not know of a new SBD device, because its CIB daemon hangs. Once it sees the DC's command to fence it
+// with that device, it must require its SBD disks. Without the disks, it could not read the poison pill.
 func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 	c := newCluster(t, 55, 3, strings.Replace(unfencedConfig(), `value="false"`, `value="true"`, 1))
 	for i, n := range c.nodes {
@@ -51,9 +51,9 @@ func TestNodeWithOutdatedCIBNeedsSBDDisksWhileBeingFenced(t *testing.T) {
 	c.wantSafeFromFencing(true, true, false)
 }
 
-// Node3 is cut off just as it stops its stack in maintenance mode, so it retracts its self-fencing record only in its
-// own CIB. Its stack is started and stopped again before the watchdog fires. The simulation fails the test if r0 runs
-// on two nodes.
+// Node3 is isolated just as it shuts down in maintenance mode, so only its own CIB says that it no longer fences
+// itself. Its cluster stack is then started and stopped again. The second controller must leave the watchdog armed,
+// because the other nodes still rely on it. The simulation fails the test if r0 runs on two nodes.
 func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	c := armedCluster(t, withOption(fencedConfig(), "stonith-watchdog-timeout", "60s"))
 	c.fenceOK = func(string) bool { return false }
@@ -77,7 +77,8 @@ func TestNewControllerDistrustsLocalSelfFencingRecord(t *testing.T) {
 	}
 }
 
-// Node3 is cut off with an unmanaged resource, and its controller restarts before its stack is stopped.
+// Node3 is isolated while it runs an unmanaged resource. It must keep its SBD watcher at shutdown, even if its
+// controller has restarted since the isolation.
 func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	c := withSBD(t, fencedConfig(), "lrmd")
 	c.pinToNode3()
@@ -95,8 +96,8 @@ func TestIsolatedNodeKeepsItsSBDWatcherAfterControllerRestart(t *testing.T) {
 	}
 }
 
-// The cluster ignores the loss of quorum. Node3 boots without its SBD watcher into a partition of its own. It cannot
-// retract its self-fencing record there, so the other nodes would consider it fenced by a poison pill.
+// With no-quorum-policy=ignore, node3 boots in isolation and without an SBD watcher. It must start no resources,
+// because it cannot tell the other nodes that a poison pill would no longer stop it.
 func TestIsolatedNodeStartsNothingWithoutSBDWatcher(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "ignore"), "lrmd")
 	n := c.nodes[2]

@@ -48,7 +48,7 @@ type cluster struct {
 	postponed []func()
 	missed    bool        // a member has missed a message from its group
 	part      map[int]int // node index → partition
-	twoNode   bool        // one of two nodes has quorum
+	twoNode   bool        // a single node of a two-node cluster has quorum
 	ring      uint64
 	client    uint64
 	config    string
@@ -156,8 +156,8 @@ type simNode struct {
 	waits      string // what the node's shutdown last reported waiting for
 	replies    map[step.Token]error
 	far        *remoteState // set for a remote node
-	lease      step.Lease   // the lease that is kept for the next controller
-	leaseGen   int          // the boot that kept the lease
+	lease      step.Lease   // the watchdog lease, saved for the node's next controller
+	leaseGen   int          // the boot during which the lease was saved
 	feeds      int          // counts the feeds of the watchdog
 	noWatchdog bool
 	sbd        simMailbox

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A node is isolated while it is being fenced, and records the operation as failed. The node has rejoined by the time
-// the fence device reports success.
+// A node is isolated while it is being fenced from storage, and records the fencing as failed. The fence device
+// reports success after the node has rejoined. The node must then stop its resources and leave the cluster.
 func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -33,8 +33,9 @@ func TestTargetReactsToFencingThatItConsideredFailed(t *testing.T) {
 	}
 }
 
-// The DC is isolated while it waits for a slow device. The other nodes complete the operation, and the target reboots
-// and runs r0 again. The DC returns, keeps its role and then receives its own device's answer.
+// A DC that returns from isolation must not apply an outdated fencing result. The DC is isolated while it waits for a
+// slow fence device. The other nodes complete the fencing, and the target reboots and runs r0 again. The DC receives
+// its own device's answer only after it has returned.
 func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	c, dc, _, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)
@@ -60,9 +61,10 @@ func TestReturningDCDoesNotApplyOldFencingToMember(t *testing.T) {
 	}
 }
 
-// A client's node is isolated and misses the result of the client's request. The target is fenced, reboots and runs
-// r0 again. The client's node then returns and repeats the request, and the DC repeats the result.
-func TestRepeatedResultDoesNotApplyToTheReturnedTarget(t *testing.T) {
+// A client's node is isolated and misses the result of the client's fencing request. When that node returns and asks
+// again, the DC sends the old result once more. That result must not mark the target as down, because the target has
+// rebooted and runs r0 again.
+func TestResentFencingResultDoesNotApplyToRebootedNode(t *testing.T) {
 	for name, clears := range map[string]bool{"history is kept": false, "history is cleared": true} {
 		t.Run(name, func(t *testing.T) {
 			c := diskCluster(t, 5, "stop")

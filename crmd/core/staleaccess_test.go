@@ -74,7 +74,8 @@ func TestResourcesDoNotStopForANodeThatCannotBeUnfenced(t *testing.T) {
 	}
 }
 
-// The node returns before the DC's record of its fencing has reached the CIB.
+// A node that was fenced from storage rejoins before the DC has recorded the fencing in the CIB. The late write must
+// not hide that r0 still runs on the node, so r0 must be stopped before the node is unfenced.
 func TestLateFencingRecordDoesNotHideRunningService(t *testing.T) {
 	c := diskCluster(t, 3, "freeze")
 	d := c.dc()

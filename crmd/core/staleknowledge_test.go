@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// idleDCCluster returns a cluster with storage fencing whose DC runs nothing. The resource r0 prefers the
-// node that is returned last.
+// idleDCCluster returns a cluster with storage fencing, and its three nodes. The DC runs no services, host runs r0,
+// and witness is the remaining node.
 func idleDCCluster(t *testing.T) (c *cluster, dc, witness, host *simNode) {
 	t.Helper()
 	c = diskCluster(t, 3, "freeze")
@@ -40,9 +40,9 @@ func (c *cluster) bootBeside(host *simNode) {
 	c.runFor(10 * time.Second)
 }
 
-// The DC sees a node shut down, and is then isolated. Meanwhile that node returns, takes over r0 and is lost. The
-// only node that has seen this then reboots, which empties the status section. The DC must not record the lost node
-// as cleanly shut down.
+// A DC must not rely on a clean shutdown that it saw before it was isolated. During the isolation, the stopped node
+// returns, takes over r0 and is lost. The third node, which saw this, then reboots and loses the status section. The
+// DC must not record the lost node as cleanly shut down.
 func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
 	for name, reboots := range map[string]bool{"control": false, "witness reboots": true} {
 		t.Run(name, func(t *testing.T) {
@@ -78,14 +78,14 @@ func TestDCDoesNotRestoreOutdatedShutdownRecord(t *testing.T) {
 	}
 }
 
-// adoptCIB replaces a node's CIB with that of a node that has been in a later majority.
+// adoptCIB replaces n's CIB with another node's copy, as happens when that copy wins a merge.
 func (c *cluster) adoptCIB(n, from *simNode) {
 	n.root, n.table = from.root, from.table
 	n.deliverLater("cib", 0, step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
 }
 
-// The DC's machine is paused after it has fenced a node. That node returns, takes over r0 and is lost
-// again. The DC then goes from one quorate ring straight to the next, and never sees quorum lost.
+// The DC's machine is paused after it has fenced a node. That node returns, takes over r0 and is lost again. When the
+// DC resumes, it must fence the node again, even if it never saw a loss of quorum.
 func TestPausedDCDoesNotApplyOldFencingToRebootedNode(t *testing.T) {
 	for name, seesLoss := range map[string]bool{"control": true, "quorum is never seen to be lost": false} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +161,8 @@ func TestDCWithMessageBacklogIgnoresOldFencing(t *testing.T) {
 }
 
 // The DC is isolated while it waits for a slow fence device. Meanwhile the fenced node returns, takes over r0 and is
-// lost again. The device's answer to the first fencing arrives after the DC has regained quorum.
+// lost again. The device answers after the DC has regained quorum. The DC must ignore that outdated answer and fence
+// the node again.
 func TestDCIgnoresOldFencingAfterRegainingQuorum(t *testing.T) {
 	c, dc, witness, host := idleDCCluster(t)
 	c.modify("constraints", `<rsc_location id="runner" rsc="fence" node="`+dc.name+`" score="1000"/>`)

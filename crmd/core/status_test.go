@@ -129,8 +129,7 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// The CIB cannot tell whether it has stored the record of a resource failure. The failure
-// must still be handled.
+// The CIB write that records a resource failure ends with an unknown outcome. The failure must still be handled.
 func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
 	c := formedCluster(t, 930, unfencedConfig())
 	c.crashResource("r0")

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// loseAgainAndReadmit isolates a hung host, and then lets an isolated DC rejoin the witness. It checks that the host is
-// fenced again. The simulation also fails the test if r0 starts while it still runs on the host.
+// loseAgainAndReadmit isolates and hangs the node that runs r0 (host). It then lets the isolated DC form a quorum
+// with the third node (witness), and checks that the host is fenced again. The simulation also fails the test if r0
+// starts elsewhere while it still runs on the host.
 func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.t.Helper()
 	c.split(map[int]int{dc.i: 1, host.i: 2})
@@ -26,8 +27,9 @@ func (c *cluster) loseAgainAndReadmit(dc, witness, host *simNode) {
 	c.wantFencings(host.name, before+1)
 }
 
-// An idle node keeps feeding its watchdog, so an idle DC survives its watchdog fencing. While it is isolated and waits
-// for a slow power switch, the target reboots, takes over r0 and is lost again. The DC then regains quorum.
+// A DC is isolated while it waits for a slow power switch. Its watchdog does not reset it, because it runs no
+// resources. Meanwhile the fencing target reboots, takes over r0 and is lost again. When the DC regains quorum, it
+// must ignore the switch's outdated answer and fence the target again.
 func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	config := strings.Replace(fencedConfig(), "node1 node2 node3 node4 node5", "node3", 1)
 	c := newCluster(t, 1, 3, withOption(config, "stonith-watchdog-timeout", "10s"))
@@ -53,9 +55,10 @@ func TestWatchdogFencedDCIgnoresOldFencing(t *testing.T) {
 	c.loseAgainAndReadmit(dc, witness, host)
 }
 
-// rebootFromIsolation restarts node1 in isolation after a clean shutdown, so that nobody has to fence it. An
-// administrator on node1 reboots the last node with a slow power switch. The function returns when that node runs r0
-// again, together with the time at which the switch will answer.
+// rebootFromIsolation returns a cluster in which the isolated node1 is waiting for a slow power switch to confirm the
+// reboot of another node. It also returns that target, which has already rebooted and runs r0, and the time at which
+// the switch will answer. The majority does not fence node1, because node1 shut down cleanly before it restarted in
+// isolation.
 func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, answerAt time.Duration) {
 	t.Helper()
 	c = newCluster(t, 1, size, fencedConfig()).bootAndSettle()
@@ -79,7 +82,8 @@ func rebootFromIsolation(t *testing.T, size int) (c *cluster, host *simNode, ans
 	return c, host, answerAt
 }
 
-// The target is lost again, and the isolated node regains quorum and keeps the DC role.
+// An isolated node fences a target, which reboots, takes over r0 and is lost again. The isolated node then regains
+// quorum as the DC. It must fence the target again instead of using the late result of its first fencing.
 func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
 	t.Run("answer follows the quorum view", func(t *testing.T) {
 		c, host, _ := rebootFromIsolation(t, 3)
@@ -93,8 +97,9 @@ func TestNodeThatStartedInIsolationDoesNotApplyOldFencing(t *testing.T) {
 	})
 }
 
-// The isolated controller stalls before it reads the switch's answer, so it announces the success only after the
-// partitions have merged. The target has been lost again by then, and cannot be fenced.
+// An isolated node fences a target, but stalls and announces the success only after the partitions have merged. By
+// then, the target has rebooted, started r0 and been lost again. The majority must not recover r0 on the basis of
+// that outdated result.
 func TestMajorityDoesNotApplyOldFencingFromAnotherPartition(t *testing.T) {
 	c, host, answerAt := rebootFromIsolation(t, 5)
 	isolated := c.nodes[0]

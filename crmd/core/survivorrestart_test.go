@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// No controller remembers that the cluster has been running, but the CIB shows that the absent node was fenced.
+// All surviving controllers restart at once, so they behave as if the cluster were starting. They must not wait
+// dc-deadtime for an absent node that the CIB shows as fenced.
 func TestRestartedControllersDoNotWaitForAFencedNode(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("dc-deadtime", "5min")

@@ -15,7 +15,7 @@ import (
 
 // A client stops a resource for a restart, and dies. The controllers start the resource again at the deadline,
 // unless an administrator has stopped it in the meantime.
-func TestTemporaryStopGivesWayToALaterStop(t *testing.T) {
+func TestTemporaryStopIsNotUndoneIfAdministratorAlsoStopsResource(t *testing.T) {
 	for _, stoppedLater := range []bool{false, true} {
 		c := formedCluster(t, 1503, unfencedConfig())
 		n := c.dc()

@@ -33,7 +33,8 @@ func (c *cluster) coldStartWithoutNode2() {
 	c.runFor(time.Minute)
 }
 
-// A cold start loses the record that node3 was cut off. The node that has taken over its service starts last.
+// Node3 is fenced from storage but keeps running r0, and node2 takes r0 over. A cold start then loses the record of
+// the fencing, and node2 starts last. Node3 must not be unfenced, either before or after node2 joins.
 func TestStaleServiceStaysCutOffAfterAColdStart(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	stale := c.nodes[2]
@@ -74,7 +75,8 @@ func TestNodeWithAnUnmanagedServiceIsUnfencedAfterStartupFencing(t *testing.T) {
 	c.wantRuns(n, "fence on by itself")
 }
 
-// An anonymous clone is meant to run on several nodes, so an unprobed instance elsewhere is not a sign of a takeover.
+// A node is not unfenced if one of its resources may also be running elsewhere. An unprobed instance of an anonymous
+// clone on another node must not trigger that rule, because such a clone is meant to run on several nodes.
 func TestUnprobedCloneInstanceElsewhereDoesNotPostponeAnUnfencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	c.configure("resources", `<resources><clone id="dbs"><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>`)

@@ -12,8 +12,9 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// A controller stalls before it reads the command to unfence its node. The node is then isolated, and the fence agent
-// restores access to the disks just before the agent would time out.
+// A controller stalls before it reads the command to unfence its node, so the fence agent starts late. The node is
+// then isolated, and the agent restores disk access just before its timeout. The node's fencing must wait for that
+// agent, or the agent would undo it.
 func TestDelayedUnfencingCommandDoesNotUndoLaterFencing(t *testing.T) {
 	for name, stall := range map[string]time.Duration{"control": 0, "stall": 9 * time.Second} {
 		t.Run(name, func(t *testing.T) {

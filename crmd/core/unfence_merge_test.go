@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// mergeAfterRace splits a cluster of two nodes, lets one node cut the other off from the disks, and merges the
-// partitions again. The loser runs r0. The CIB of the node with the index chosen wins the merge, and gives r0 the
-// specified value of is-managed.
+// mergeAfterRace splits a two-node cluster, lets one node fence the other from storage, and merges the partitions
+// again. The argument "loser" is the index of the fenced node, which runs r0. The argument "chosen" is the index of
+// the node whose CIB wins the merge. In that CIB, r0 has the given value of is-managed.
 func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *simNode) {
 	t.Helper()
 	c := diskCluster(t, 2, "ignore")
@@ -35,7 +35,8 @@ func mergeAfterRace(t *testing.T, loser, chosen int, managed bool) (*cluster, *s
 	return c, n
 }
 
-// The loser's CIB still shows the unfencing that the winner has revoked.
+// The loser of a storage fencing race must be unfenced after the merge. That must hold even if the merge keeps the
+// loser's CIB, which does not show that the loser has lost its disks.
 func TestLoserOfAFencingRaceIsUnfencedWhicheverCIBWinsTheMerge(t *testing.T) {
 	for i := range 4 {
 		loser, chosen := i/2, i%2

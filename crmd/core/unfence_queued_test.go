@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// A DC is isolated while its unfencing of a node waits for a busy device. The other nodes unfence that node, start r0
-// on it, lose it and cut it off. The DC then returns, and the device becomes free. The simulation fails the test if
-// the lost node regains its disks.
+// An unfencing that was queued before the DC was isolated must not run after the DC returns. In the meantime, the
+// other nodes have unfenced the target, started r0 on it, lost it and fenced it from storage. The simulation fails
+// the test if the target regains its disks.
 func TestQueuedUnfencingDoesNotUndoAnotherPartitionsFencing(t *testing.T) {
 	config := regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(withStorageFencing(fencedConfig()), "")
 	c := newCluster(t, 1, 5, config)

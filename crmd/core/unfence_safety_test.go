@@ -146,7 +146,8 @@ func TestSurvivorOfTwoNodesIsUnfenced(t *testing.T) {
 	}
 }
 
-// The agent that unfences a node is slow, and acts only after the node has been isolated.
+// A node is isolated while a slow agent is unfencing it. The agent must not restore disk access after the other nodes
+// have fenced the node.
 func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
 	for name, splitFirst := range map[string]bool{"the others know of the agent": false, "only the node knows of the order": true} {
 		t.Run(name, func(t *testing.T) {

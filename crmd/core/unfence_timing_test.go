@@ -23,7 +23,8 @@ func TestResourceMovesToReturningNodeOnlyAfterItsUnfencing(t *testing.T) {
 	c.waitFor("the move", 5*time.Minute, func() bool { return c.runningOn("r0") == n.name })
 }
 
-// The node returns before the DC has deleted the attributes of its earlier boot.
+// A rebooted node must be unfenced again, even if it returns before the DC has deleted the attributes that record its
+// previous unfencing.
 func TestNodeIsUnfencedAfterQuickReboot(t *testing.T) {
 	c := newCluster(t, 2, 3, strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_status", 1)).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
@@ -39,7 +40,7 @@ func TestNodeIsUnfencedAfterQuickReboot(t *testing.T) {
 	}
 }
 
-func TestStorageDeviceThatWasEditedWhileDisabledUnfencesWhenEnabled(t *testing.T) {
+func TestReenablingAnEditedFenceDeviceTriggersUnfencing(t *testing.T) {
 	c := diskCluster(t, 3, "stop")
 	setRole := func(role string) {
 		c.modify("resources", `<primitive id="fence"><meta_attributes id="role">

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The executor restarts while the controller is submitting a recurring monitor, so the new executor
-// receives the monitor.
+// The executor restarts and loses its history while the controller is submitting a recurring monitor. The monitor's
+// result becomes the resource's only record, but the resource must still be probed.
 func TestRecurringMonitorDoesNotReplaceProbe(t *testing.T) {
 	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
 		t.Run(name, func(t *testing.T) {

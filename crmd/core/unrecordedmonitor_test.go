@@ -24,8 +24,9 @@ func TestDelayedMonitorRunsDespiteFrequentTransitions(t *testing.T) {
 	})
 }
 
-// The DC changes during the first run of a monitor for the Stopped role. The new DC finds no result of that monitor,
-// so it starts the resource without canceling the monitor.
+// The DC changes during the first run of a monitor for the Stopped role. The new DC does not know of that monitor,
+// and starts the resource. The node must cancel the monitor itself, or the monitor would report the running resource
+// as failed.
 func TestStartingResourceCancelsItsStoppedRoleMonitor(t *testing.T) {
 	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node2", "r0")).bootAndSettle()
 	c.setMeta("r0", "migration-threshold", "1")

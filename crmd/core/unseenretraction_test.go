@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// In these tests, node1 stops its stack in maintenance mode, and node2 misses the retraction of node1's self-fencing
-// record. Node2 later has quorum without node1.
+// In these tests, node1 shuts down in maintenance mode and leaves its resources running. Node2 misses the CIB change
+// that says node1 no longer fences itself. When node2 later has quorum alone, it must not start a second copy of
+// those resources.
 
 // storedCIB returns the CIB that the node would load from its disk.
 func (n *simNode) storedCIB() *etree.Element {
@@ -25,7 +26,9 @@ func (n *simNode) storedCIB() *etree.Element {
 	return stored
 }
 
-// Node2 never leaves the ring, so wait_for_all does not keep it from having quorum alone.
+// Node2's controller is down while node1 shuts down in maintenance mode. When that controller starts with its old
+// CIB, its poison pill must not count as fencing node1. The wait_for_all option would not prevent the attempt,
+// because node2 never left the ring.
 func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	c := newCluster(t, 53, 2, sbdPairConfig())
 	c.twoNode = true
@@ -42,7 +45,7 @@ func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	first.changeOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
 	c.stopStack(first)
-	c.fenceOK = func(string) bool { return !first.sbd.vacated } // A poison pill needs a slot.
+	c.fenceOK = func(string) bool { return !first.sbd.vacated } // SBD fencing fails once the target has freed its slot.
 
 	second.root = stored
 	second.startCRM()
@@ -51,8 +54,10 @@ func TestPoisonPillDoesNotFenceDetachedNode(t *testing.T) {
 	}
 }
 
-// Node2 is fenced, and enters the ring for a moment while it boots. It has not left cleanly, and has not seen the CIB.
-func TestBrieflyReturnedNodeMayWinQuorumDeviceVote(t *testing.T) {
+// Node2 is fenced, and enters the ring for a moment while it boots, without receiving the CIB. Node1 must not mistake
+// that for a clean shutdown. Node2 could still get the quorum device's vote, so node1 must leave its watchdog armed
+// when it shuts down in maintenance mode.
+func TestWatchdogStaysArmedIfFencedPeerReturnedOnlyBriefly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()
@@ -72,8 +77,9 @@ func TestBrieflyReturnedNodeMayWinQuorumDeviceVote(t *testing.T) {
 	c.waitFor("the takeover", 2*time.Minute, func() bool { return c.runningOn("r0") == second.name })
 }
 
-// Node1's controller restarts while node2 is away, so only the CIB shows whether node2 was fenced or has shut down.
-func TestNewControllerTellsAFencingFromACleanExit(t *testing.T) {
+// When node1 shuts down in maintenance mode, it may disarm its watchdog if node2 has shut down cleanly, but not if
+// node2 was fenced. A restarted controller on node1 must tell the two cases apart from the CIB alone.
+func TestRestartedControllerDistinguishesFencingFromShutdown(t *testing.T) {
 	withControl(t, "a fencing", func(t *testing.T, fenced bool) {
 		c := newDevicePair(t, watchdogConfig())
 		first, second := c.nodes[0], c.nodes[1]
@@ -103,7 +109,7 @@ func TestNewControllerTellsAFencingFromACleanExit(t *testing.T) {
 
 // Node2 is fenced, rejoins and shuts down cleanly. It no longer competes for the quorum device's vote, so node1 can
 // stop in maintenance mode without a reset.
-func TestCleanlyStoppedNodeCannotWinQuorumDeviceVote(t *testing.T) {
+func TestWatchdogIsDisarmedIfPeerHasShutDownCleanly(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
 	c.runFor(time.Minute)
@@ -116,9 +122,10 @@ func TestCleanlyStoppedNodeCannotWinQuorumDeviceVote(t *testing.T) {
 	}
 }
 
-// Node2's controller stays in the cluster without its CIB daemon, because all of its resources are unmanaged.
-// It never loses quorum, so wait_for_all makes no difference.
-func TestMemberWithoutCIBMayWinQuorumDeviceVote(t *testing.T) {
+// Node1 must leave its watchdog armed when it shuts down in maintenance mode while node2's CIB daemon is down. Node2
+// misses all CIB changes, but stays in the cluster because its resources are unmanaged. The wait_for_all option makes
+// no difference, because node2 never loses quorum.
+func TestWatchdogStaysArmedIfPeerHasNoCIBDaemon(t *testing.T) {
 	for _, flag := range []string{"Quorate", "WaitForAll"} {
 		t.Run("flag "+flag, func(t *testing.T) { detachDuringCIBOutageOfPeer(newDevicePair(t, watchdogConfig(), flag)) })
 	}
@@ -149,8 +156,9 @@ func detachDuringCIBOutageOfPeer(c *devicePair) {
 	c.runFor(2 * time.Minute) // The simulation fails the test if r0 runs on both nodes.
 }
 
-// Node2 was fenced, and has started only its messaging daemon since. That satisfies wait_for_all.
-func TestMemberWithoutControllerMayWinQuorumDeviceVote(t *testing.T) {
+// Node1 must leave its watchdog armed when it shuts down in maintenance mode while the fenced node2 runs only its
+// messaging daemon. That daemon satisfies wait_for_all, so node2 can later get quorum alone with an outdated CIB.
+func TestWatchdogStaysArmedIfFencedPeerHasNoController(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig(), "WaitForAll")
 	first, second := c.nodes[0], c.nodes[1]
 	stored := second.storedCIB()

@@ -50,8 +50,8 @@ func TestActiveServiceIsFoundAfterUpgrade(t *testing.T) {
 	}
 }
 
-// The older journal does not name the agent of a deleted resource, so no stop is possible. A stop without an agent
-// would fail, and the node would be fenced.
+// After an upgrade, the cluster must not try to stop a resource that was deleted before the upgrade. The older
+// release's executor journal does not record the resource's agent, so the stop would fail and get the node fenced.
 func TestResourceDeletedBeforeAnUpgradeCausesNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, r0OnNode1()).bootAndSettle()
 	c.setClusterOption("maintenance-mode", "true")

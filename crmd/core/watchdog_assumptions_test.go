@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A lost node is known to have no watchdog. Then the status section is replaced.
+// The cluster must remember that a lost node has no watchdog, even after the status section is erased. Otherwise it
+// would consider the node fenced and start r0 a second time.
 func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
@@ -33,8 +34,9 @@ func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c.runFor(3 * time.Minute)
 }
 
-// Two nodes without quorum could hand a failing resource back and forth, and each would feed its
-// watchdog while the other one ran the resource.
+// With watchdog fencing, a minority must start nothing, even with no-quorum-policy=freeze. Otherwise two of its nodes
+// could pass a failing resource back and forth. Each would feed its watchdog while it was idle, so neither would be
+// reset.
 func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	config := withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze")
 	config = strings.Replace(config, `<operations><op id="r0m"`, `<meta_attributes id="m"><nvpair id="m1" name="migration-threshold" value="1"/>
@@ -49,8 +51,8 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// All nodes stop their cluster stacks in maintenance mode, which disarms their watchdogs.
-// One node does not start its stack again.
+// All nodes shut down in maintenance mode, which disarms their watchdogs. The cluster then starts without node3,
+// which still runs r0. The other nodes must not assume that node3's watchdog has reset it.
 func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
@@ -64,7 +66,7 @@ func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c.runFor(20 * time.Second)
 	c.split(map[int]int{2: 1})
 	c.runFor(2 * time.Second)
-	c.nodes[0].write(0, func(o *simNode) (cib.Version, error) { // The status section is not stored.
+	c.nodes[0].write(0, func(o *simNode) (cib.Version, error) { // A cold start loses the status section.
 		return o.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")})
 	})
 	c.runFor(time.Second)

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A node that boots without quorum may find a resource that it cannot stop in time. A reset would not help, because the
-// node would find the same resource after each boot, and might never stay up for long enough to form a quorum.
+// The watchdog must not reset a node that boots without quorum and finds a resource that it cannot stop in time. The
+// node would find the same resource after each reset, and might never stay up long enough to form a quorum.
 func TestWatchdogDoesNotResetANodeThatFindsAResourceBeforeItHasQuorum(t *testing.T) {
 	const meta = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`
 	unmanaged := strings.Replace(watchdogConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
@@ -42,8 +42,9 @@ func TestWatchdogDoesNotResetANodeThatFindsAResourceBeforeItHasQuorum(t *testing
 	}
 }
 
-// Node2 has probed its resources but has not armed its watchdog when it fails. Its record from before the cold start
-// is still valid, because it has started nothing.
+// During a cold start, node2 crashes before it has had quorum or armed its watchdog. Watchdog fencing of node2 must
+// still succeed, based on the watchdog that the CIB recorded before the cold start. That is safe because node2 has
+// started no resources.
 func TestWatchdogFencesANodeThatFailsBeforeTheFirstQuorum(t *testing.T) {
 	const record = `<nodes><node id="2" uname="node2"><instance_attributes id="a">
 <nvpair id="a1" name="self-fence-watchdog" value="10s"/></instance_attributes></node></nodes>`

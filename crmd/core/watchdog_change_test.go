@@ -50,8 +50,9 @@ func TestWatchdogTimeoutChangesWhenTheAbsentNodeReturns(t *testing.T) {
 	wantTimeout(10 * time.Second)
 }
 
-// A node that is being fenced no longer feeds its watchdog, so it never applies a new timeout. It must keep its record,
-// because the other nodes could not confirm the reset without it.
+// The watchdog timeout changes while a node is being fenced. That node no longer feeds its watchdog, so it never
+// applies the new timeout. It must still leave its watchdog recorded in the CIB, because the other nodes need that
+// record to complete the fencing.
 func TestWatchdogFencingCompletesIfTheTimeoutChangesMeanwhile(t *testing.T) {
 	for _, timeout := range []string{"10s", "4s", "30s"} {
 		t.Run(timeout, func(t *testing.T) {

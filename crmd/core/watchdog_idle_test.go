@@ -36,8 +36,9 @@ func changeOptionWithoutNode2(t *testing.T, name, value string, interrupted bool
 	return c
 }
 
-// Node2 waits only for the old timeout when it gets the vote. The simulation fails the test if a resource runs on both
-// nodes.
+// Node1 must keep its old watchdog timeout as long as the isolated node2 has not seen the new one. If node2 gets the
+// quorum device's vote, it waits only for the old timeout before it takes over. The simulation fails the test if a
+// resource runs on both nodes.
 func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 	for _, timeout := range []string{"120s", "0"} {
 		for _, interrupted := range []bool{false, true} {
@@ -52,7 +53,8 @@ func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 	}
 }
 
-// Both the peer and the quorum device are gone, and the administrator tells the remaining node to run alone.
+// A node has lost both its peer and the quorum device. An administrator disables watchdog fencing and sets
+// no-quorum-policy=ignore. The node must then start all resources without being reset.
 func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The executor is stopped, so each attempt to feed the watchdog fails. Stopping the executor also postpones the reset
-// by up to a second. The node must not retract its self-fencing record in that time, or nobody could fence it.
+// When the executor is stopped, feeding the watchdog fails, and the reset may come up to a second later than
+// expected. The node must not record in that time that it has no watchdog, because the other nodes could then never
+// consider it fenced.
 func TestLateWatchdogStillFencesItsNode(t *testing.T) {
 	for _, late := range []time.Duration{-time.Millisecond, 100 * time.Millisecond, time.Second} {
 		t.Run(late.String(), func(t *testing.T) {
@@ -17,7 +18,7 @@ func TestLateWatchdogStillFencesItsNode(t *testing.T) {
 			c.pinToNode3()
 			n := c.nodes[2]
 			n.noWatchdog = true
-			n.feeds++ // This cancels the punctual reset.
+			n.feeds++ // Cancel the simulated watchdog's countdown, so that the test can time the reset.
 			c.after(n.lease.FedAt+n.lease.Timeout+late-c.now, func() { c.crash(2) })
 			if c.runFor(time.Minute); !c.allRunning() {
 				c.fatalf("the resources of node3 were not recovered")

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// A controller of the second release feeds the watchdog as soon as it has read the CIB, without needing a lease.
-// Suppose that such a controller keeps dying before it joins the group. Its node then seems to have no controller,
-// but the watchdog never resets the node.
+// Watchdog fencing must not succeed against a node of Quorate's second release merely because the node seems to have
+// no controller. In that release, a controller feeds the watchdog as soon as it has read the CIB. If it keeps
+// crashing before it joins the process group, the other nodes never see it, but the watchdog never fires.
 func TestWatchdogDoesNotFenceUnjoinedOlderNode(t *testing.T) {
 	c := newCluster(t, 31, 3, watchdogConfig())
 	old := c.nodes[2]

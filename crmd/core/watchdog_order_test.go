@@ -53,7 +53,8 @@ func TestWatchdogFencingReportsPossibleReset(t *testing.T) {
 	}
 }
 
-// Opening a watchdog device arms it, and some drivers cannot be disarmed again.
+// A node that never armed its watchdog must not touch the device at shutdown. Opening a watchdog device arms it, and
+// some drivers cannot be disarmed again.
 func TestShutdownDoesNotOpenUnarmedWatchdog(t *testing.T) {
 	c := formedCluster(t, 52, withOption(watchdogConfig(), "no-quorum-policy", "ignore"))
 	c.runFor(5 * time.Second)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The first node of a cold start has no quorum and runs nothing.
+// The first node of a cold start has no quorum and runs nothing. A slow probe must not make its watchdog reset it.
 func TestWatchdogDoesNotResetAnIdleNodeDuringASlowProbe(t *testing.T) {
 	c := newCluster(t, 51, 3, watchdogConfig())
 	c.slow["r0 monitor"] = 10 * time.Second

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The other nodes set the self-fencing record of node3 while it is down. It returns without a watchdog and cannot store
-// the retraction, as happens when its disk is full. It then refuses to start the resources that the DC assigns to it.
+// Node3 reboots without a watchdog, but the CIB says that it has one. The node cannot correct the CIB, as happens
+// when its disk is full, so it refuses to start resources. The cluster status must show that reason until the
+// correction succeeds.
 func TestStatusSaysWhyANodeRefusesToStartResources(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()

@@ -30,7 +30,8 @@ func (n *simNode) eraseStatus() {
 	})
 }
 
-// In maintenance mode, node3's messaging daemon dies, and its stack is then stopped.
+// In maintenance mode, node3 shuts down after its messaging daemon has died. It must leave its watchdog armed,
+// because it cannot tell the other nodes to stop relying on the watchdog.
 func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
@@ -45,7 +46,8 @@ func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// The network fails just as node3 is told that it may leave.
+// Node3 is shutting down in maintenance mode, and the network fails just as the DC tells it to leave. Its resource
+// must not run on two nodes after maintenance mode ends.
 func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -65,8 +67,9 @@ func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node1 is partitioned while node3 shuts down in maintenance mode and retracts its self-fencing
-// record. Node1 therefore still believes that node3's watchdog is armed.
+// Node1 is isolated while node3 shuts down in maintenance mode, so node1's status section still shows node3's
+// watchdog as armed. After the merge, the cluster must believe the configuration instead, where node3 has recorded
+// that it no longer fences itself.
 func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
@@ -98,8 +101,8 @@ func TestSelfFencingRecordOverridesOlderNodeState(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// Node3 has recorded that it does not watch the SBD disks. The status section is then lost while
-// node3 is partitioned.
+// Node3 has recorded that it does not watch the SBD disks. A poison pill must not count as fencing node3, even if the
+// status section is lost while node3 is isolated.
 func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""

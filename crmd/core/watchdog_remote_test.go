@@ -24,9 +24,11 @@ func pairWithRemote(t *testing.T, onNode2 bool) *devicePair {
 	return c
 }
 
-// Node1 is cut off and stops its resources in time, so its watchdog does not reset it. Node2 starts r0 on the remote
-// node and then fails. Node1 regains quorum with a status section that shows r0 as stopped on the remote node. The
-// simulation fails the test if r0 runs twice.
+// A node that regains quorum must not trust its old operation history for a remote node.
+//
+// Node1 is isolated and stops its resources in time, so its watchdog does not reset it. Node2 starts r0 on the remote
+// node and then fails. Node1 regains quorum with a status section that shows r0 as stopped there. The simulation
+// fails the test if r0 runs twice.
 func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 	for name, regainQuorum := range map[string]func(*devicePair){
 		"remote node is reachable":   func(*devicePair) {},
@@ -38,7 +40,7 @@ func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 	} {
 		for _, state := range []string{"connected to node1", "connected to node2", "disconnected"} {
 			if state == "disconnected" && name == "peer reboots and rejoins" {
-				continue // The CIB merge removes this entry, and this simulation does not run that code.
+				continue // The real CIB merge handles this case, and the simulation does not run that code.
 			}
 			t.Run(name+"/"+state, func(t *testing.T) {
 				c := pairWithRemote(t, state == "connected to node2")

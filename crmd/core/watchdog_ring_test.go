@@ -14,9 +14,9 @@ import (
 
 // The simulation fails these tests if a resource runs on two nodes.
 
-// The DC is waiting for an isolated node's watchdog to fire. The third node briefly forms a quorum with the isolated
-// node, which therefore feeds its watchdog again. The third node returns before the DC's ring has timed out, so the
-// DC never sees a loss of quorum.
+// The DC must restart its wait for an isolated node's watchdog if that node may have regained quorum. Here the third
+// node briefly forms a quorum with the isolated node, which then feeds its watchdog again. The third node returns
+// before the DC's ring has timed out, so the DC never sees a loss of quorum.
 func TestWatchdogWaitRestartsIfTargetBrieflyRegainsQuorum(t *testing.T) {
 	for name, visits := range map[string]bool{"control": false, "visit": true} {
 		t.Run(name, func(t *testing.T) {
@@ -71,8 +71,9 @@ func (c *cluster) mergeCIBs(a, b *simNode) {
 	b.deliverLater("cib", 0, step.CIBSnapshot{Root: b.root, Version: operation.VersionOf(b.root)})
 }
 
-// A node's messaging daemon restarts with a longer token timeout, which calls for a longer lease. The node is
-// isolated before the longer lease has been recorded in the CIB.
+// A node's watchdog lease says how long it may keep feeding its watchdog without contact with the cluster. A longer
+// token timeout needs a longer lease. The node must not use the longer lease until the CIB shows it, or the other
+// nodes would not wait long enough for the reset.
 func TestLongerLeaseIsNotUsedBeforeItIsRecorded(t *testing.T) {
 	for name, writeTakes := range map[string]time.Duration{"control": 0, "slow write": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {

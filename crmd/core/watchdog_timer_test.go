@@ -23,7 +23,8 @@ func TestNodeWithoutWatchdogCanFenceAnotherNodeByWatchdog(t *testing.T) {
 	}
 }
 
-// Watchdog fencing is disabled again before the executor has answered the first feed.
+// Watchdog fencing is enabled, and is disabled again before the executor has confirmed that the watchdog is armed.
+// The controller must still disarm the watchdog.
 func TestWatchdogIsDisarmedAfterALateAnswerToTheFirstFeed(t *testing.T) {
 	c := formedCluster(t, 51, fencedConfig())
 	n := c.nodes[2]

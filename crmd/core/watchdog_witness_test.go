@@ -35,8 +35,9 @@ func witnessedPair(t *testing.T) (c *cluster, giveVote func(messaging.NodeID)) {
 	}
 }
 
-// A watchdog does not reset an idle node, so node1 still shows node2 as down when the vote returns to it. Meanwhile,
-// node2 has taken over the resources. The simulation fails if a resource runs on both nodes.
+// The quorum device's vote moves from node1 to node2, which takes over the resources, and then back. Node1 was idle
+// in between, so its watchdog has not reset it, and its CIB still shows node2 as down. Node1 must fence node2 anyway.
+// The simulation fails the test if a resource runs on both nodes.
 func TestNodeThatRegainsTheDeviceVoteFencesItsPeerAgain(t *testing.T) {
 	for name, leave := range map[string]func(*cluster){
 		"peer was fenced": func(c *cluster) {
@@ -102,9 +103,10 @@ func TestLongLossOfTheDeviceVoteResetsNoIdleNode(t *testing.T) {
 	}
 }
 
-// Node1 is idle and has no messaging daemon while node2 starts and takes over. The daemon returns with the device's
-// vote, so node1 never sees a view without quorum. The simulation fails if a resource runs on both nodes.
-func TestNodeWhoseMessagingDaemonReturnsWithTheVoteFencesItsPeer(t *testing.T) {
+// Node2 starts and takes over the resources while the idle node1 has no messaging daemon. When that daemon returns,
+// it gets the quorum device's vote at once, so node1 never sees a loss of quorum. Node1 must still fence node2 before
+// it starts anything.
+func TestNodeFencesAbsentPeerAfterMessagingOutage(t *testing.T) {
 	c, giveVote := witnessedPair(t)
 	idle, peer := c.nodes[0], c.nodes[1]
 	c.setAttr(idle.name, "standby", "on")

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The DC records a lost node with several CIB writes. Each run of this test makes one of
-// those writes fail.
+// The DC records a lost node with several CIB writes. The node's resources must be recovered no matter which of those
+// writes fails.
 func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for nth := 1; nth <= 6; nth++ {
@@ -34,8 +34,8 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// A write can return a version of a CIB that has been replaced in the meantime, for
-// example because partitions merged. The new CIB may never reach that version.
+// The DC must not wait forever for the CIB to reach the version that a write has returned. The CIB may have been
+// replaced since the write, for example in a merge, and may never reach that version.
 func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
 	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
 	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
@@ -67,8 +67,7 @@ func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 	c.checkHistoriesMatchCIB()
 }
 
-// A node rejoins after a shutdown with several CIB writes. Each run of this test makes one
-// of those writes fail.
+// A node needs several CIB writes to rejoin after a shutdown. It must rejoin no matter which of those writes fails.
 func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 16; nth++ {
 		c := formedCluster(t, 1230+uint64(nth), unfencedConfig())
@@ -92,8 +91,8 @@ func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// Several CIB writes delete the transient attributes of a rebooted node. Each run of this
-// test makes one of those writes fail.
+// Deleting a rebooted node's transient attributes takes several CIB writes. The attributes must be deleted no matter
+// which of those writes fails.
 func TestAttributesAreDeletedDespiteRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
@@ -119,8 +118,7 @@ func TestAttributesAreDeletedDespiteRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// A cluster forms with several CIB writes. Each run of this test makes one of those writes
-// fail.
+// Forming a cluster takes several CIB writes. The cluster must form no matter which of those writes fails.
 func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 30; nth++ {
 		c := newCluster(t, 1250+uint64(nth), 3, unfencedConfig())
