@@ -93,8 +93,8 @@ func (s *nodeStates) hasAttributes(n *peer.Node) bool {
 	return document.Child(s.NodeState(n.UUID()), "transient_attributes") != nil
 }
 
-// unfencingAttrs returns the updates that record the unfencing of a node. The time comes last, so that the record is
-// complete once the node counts as unfenced.
+// unfencingAttrs returns the attribute updates that record the unfencing of a node. The attribute #node-unfenced
+// comes last, so that the parameter digests are already set when the node starts to count as unfenced.
 func unfencingAttrs(node string, u wire.Unfencing) []cib.AttrUpdate {
 	return []cib.AttrUpdate{
 		{Node: node, Name: "#digests-all", Value: u.Digests},

@@ -124,9 +124,9 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 	return certificate.Unpromoted, ""
 }
 
-// allowsPromotion reports whether the configuration allows a promotion although the resource still appears to be
-// promoted on the named node. The "last" argument is the operation record that shows it as promoted. The result is
-// always false if that node is online and the record leaves the role uncertain, whatever role the scheduler assumes.
+// allowsPromotion reports whether a resource may be promoted elsewhere, although its last operation record on the
+// named node suggests that it is still promoted there. The answer normally follows the scheduler's view of that node.
+// However, it is always false if the node is online and the record leaves the role uncertain.
 func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {

@@ -19,14 +19,16 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// An administrator can renumber an absent node, or give its ID to another machine. What the CIB knows about the absent
-// node must then stay with its name, because fence devices use the name. This file moves such a displaced node's entry
-// and state to its new ID. A node that has no ID any more gets a spare one if it still has to be fenced.
+// This file handles displaced nodes. An absent node is displaced if an administrator changes its node ID or gives
+// that ID to another machine. Fence devices identify a node by name, so the node's entry and state in the CIB must
+// follow the name, and the DC moves them to the new ID. If the node no longer has an ID but still needs fencing, the
+// DC assigns it an unused one.
 
 // firstSpareID is where the search for a spare ID begins. It is far above the IDs that administrators choose.
 const firstSpareID = 4_000_000_000
 
-// displacedNodes maps the present ID of each displaced node to the ID that it should have.
+// displacedNodes finds the absent nodes that the CIB stores under an outdated node ID. It returns a map from each
+// outdated ID to the ID that the node should have.
 func displacedNodes(v *view.Cluster) map[string]string {
 	moves := map[string]string{}
 	spare := uint64(firstSpareID)
@@ -53,14 +55,16 @@ func displacedNodes(v *view.Cluster) map[string]string {
 	return moves
 }
 
-// describes reports whether a node_state belongs to the node that has its ID now. That includes a node that was
-// renamed while it was running, whose controller keeps writing the former name.
+// The describes function reports whether a node_state with n's ID really belongs to n, and not to an earlier machine
+// with that ID. The names need not match if n was renamed while it was running, because its controller keeps writing
+// the old name.
 func describes(v *view.Cluster, state *etree.Element, n *peer.Node) bool {
 	hasStayed := n.Ring && !v.Record(n).Away() && document.Get(state, "in_ccm") == "true"
 	return n.Name == "" || hasStayed || hasName(state, n) || hasName(v.NodeEntry(n.UUID()), n)
 }
 
-// hasOtherState reports whether a node has a state under its former ID. That state needs the node's new ID to be free.
+// hasOtherState reports whether the status section has a node_state with n's name. If n was renumbered, that element
+// has to move to n's new ID, so the caller must free that ID.
 func hasOtherState(v *view.Cluster, n *peer.Node) bool {
 	return document.ChildWith(document.Section(v.Root, "status"), "node_state", "uname", n.Name) != nil
 }
@@ -73,7 +77,8 @@ func nextSpareID(v *view.Cluster, after uint64) uint64 {
 	}
 }
 
-// dropBlockedMove removes one move whose destination stays occupied, and reports whether there was one.
+// dropBlockedMove removes from moves one ID change whose new ID would still be in use by another node. It reports
+// whether it has removed one.
 func dropBlockedMove(v *view.Cluster, moves map[string]string) bool {
 	taken := map[string]bool{}
 	for _, from := range slices.Sorted(maps.Keys(moves)) {
@@ -87,12 +92,14 @@ func dropBlockedMove(v *view.Cluster, moves map[string]string) bool {
 	return false
 }
 
-// isMoving reports whether a move begins or ends at an ID. The DC does not update the state with that ID meanwhile.
+// isMoving reports whether id is the old or the new ID in one of the pending node ID changes. The DC does not update
+// the node_state with that ID until the change is done.
 func isMoving(moves map[string]string, id string) bool {
 	return moves[id] != "" || slices.Contains(slices.Collect(maps.Values(moves)), id)
 }
 
-// moveDisplacedNodes changes the IDs of all displaced nodes in one write, and reports whether there were any.
+// moveDisplacedNodes renumbers each node found by [displacedNodes], in one CIB write. It reports whether there
+// were any such nodes.
 func (s *nodeStates) moveDisplacedNodes() bool {
 	moves := displacedNodes(s.Cluster)
 	if len(moves) == 0 {

@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestRecordsOfAbsentNodesFollowTheirNames(t *testing.T) {
+func TestStateOfRenumberedAbsentNodeMovesToItsNewID(t *testing.T) {
 	const text = `<cib><configuration><nodes>
 <node id="1" uname="up"/><node id="2" uname="stopped"/><node id="3" uname="lost"/></nodes></configuration><status>
 <node_state id="1" uname="up" in_ccm="true" expected="member"/>
 <node_state id="2" uname="stopped" in_ccm="false" expected="down"/>
 <node_state id="3" uname="lost" in_ccm="false" expected="member"/></status></cib>`
-	// Each key lists the names of the nodes 1, 2 and so on in the new node list.
+	// Each key is a new nodelist: the node names in order of their IDs, starting at 1.
 	for names, want := range map[string]map[string]string{
 		"up stopped lost":      {},
 		"renamed stopped lost": {},

@@ -88,8 +88,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The plan does not involve a node in a crash loop. Another crash of its controller must therefore not cancel
-		// the recovery of other nodes.
+		// The current transition does not depend on a node whose controller keeps crashing. Do not abort it for yet
+		// another crash, because that would interrupt the recovery on other nodes.
 		d.transitions.failActionsOn(n)
 		d.fencer.onRunnerLost(n)
 	} else {
@@ -104,6 +104,6 @@ func (d *Controller) FenceDescribed() {
 	d.fencer.resumeUnfencings()
 }
 
-// FenceHistoryCleared requests a scheduler run. The history may have been the only place that showed what blocks a
-// recovery, and the new plan records that reason again if it still applies.
+// FenceHistoryCleared requests a scheduler run after the fencing history was cleared. The history may have explained
+// why a recovery is blocked. If the recovery is still blocked, the new transition adds that explanation again.
 func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }

@@ -280,8 +280,8 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		return
 	}
 	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// The node has missed the start of maintenance mode, for example because its CIB daemon is down. The node is
-		// not fenced, and its controller exits on its own.
+		// Ignore a node's request for its own fencing in maintenance mode. The node has not seen maintenance mode
+		// begin, for example because its CIB daemon is down. Its controller will exit on its own.
 		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}

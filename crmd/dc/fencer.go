@@ -30,7 +30,7 @@ type fencer struct {
 
 	coordinator   *fencing.Coordinator
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
-	unfenceIDs    map[string]string // for each lowercase target, the ID of the request for its latest unfencing action
+	unfenceIDs    map[string]string // the request ID of each target's latest unfencing, by lowercase name
 	cutOffTargets []string          // nodes whose storage access an unfinished fencing has already revoked
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
@@ -80,7 +80,8 @@ func (f *fencer) mayTakeDown(target string) bool {
 	return f.coordinator.TakesDown(target)
 }
 
-// notePlan records which nodes a new plan of the scheduler fences, and recalls the device runs against other nodes.
+// notePlan records which nodes a new transition graph fences. It also tells the nodes not to start fence agents that
+// are no longer needed.
 func (f *fencer) notePlan(g *graph.Graph) {
 	f.planned = map[string]bool{}
 	for _, s := range g.Synapses {

@@ -90,7 +90,7 @@ func checkCertificate(a *graph.Action, key string) error {
 		return nil
 	}
 	op := history.Operation(a, key)
-	op.Params[certificate.RivalsParam] = "" // Only the target can tell whether a node is missing from the list.
+	op.Params[certificate.RivalsParam] = "" // Skip the check that all nodes are covered; only the target can do it.
 	return certificate.Check(op)
 }
 

@@ -93,9 +93,9 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 // confirmByKey confirms the action with the given transition key. The action's ID may have
 // changed since it was fired.
 //
-// The action's transition may already have ended, because a transition does not wait for every action. If a scheduler
-// run began during that transition and is still in progress, the action is marked as finished for that run too.
-// Otherwise the next transition would treat the action as still running.
+// The action may belong to a transition that has already ended, because a transition does not wait for every action.
+// The result is still recorded if a scheduler run that began during that transition is in progress. Otherwise the
+// next transition would take the action over as if it were still running.
 func (t *transitions) confirmByKey(key graph.Key, err error) {
 	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// afterWrites returns a CIB with the writes among the actions applied. It skips those that fail.
+// afterWrites applies the CIB writes in a list of actions, and returns the resulting CIB. It skips writes that fail.
 func afterWrites(root *etree.Element, all []step.Action) *etree.Element {
 	for _, w := range actionsOf[step.Write](all) {
 		if out, err := operation.Apply(root, w.Req, operation.Meta{}); err == nil && out.Changed {
@@ -24,7 +24,7 @@ func afterWrites(root *etree.Element, all []step.Action) *etree.Element {
 	return root
 }
 
-// cibOfDC returns a CIB whose DC has the given ID and stamp.
+// cibOfDC returns a CIB with the given values for dc-uuid and for the DC's dc-stamp attribute.
 func cibOfDC(t *testing.T, uuid, stamp string) *etree.Element {
 	root := cibWith(t, `<node_state id="`+uuid+`" dc-stamp="`+stamp+`"/>`)
 	document.Set(root, "validate-with", "none")

@@ -40,7 +40,8 @@ func (d *Controller) OnFenced(e fencing.Event) {
 	d.fencer.onFenced(e)
 }
 
-// ReconcileFencing applies what the members have reported about their fence devices in an election.
+// ReconcileFencing updates the fencing operations from the fence device runs that the members listed in their
+// election votes.
 func (d *Controller) ReconcileFencing() {
 	d.fencer.reconcile()
 }
@@ -113,7 +114,7 @@ func (d *Controller) WriteDone(token step.Token, v cib.Version, err error) {
 	d.writer.writeDone(token, v, err)
 }
 
-// NamesChanged handles a change in which node IDs have which names.
+// NamesChanged handles a change in the mapping from node IDs to node names.
 func (d *Controller) NamesChanged() {
 	d.states.markDirty()
 }

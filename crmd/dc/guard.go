@@ -21,9 +21,9 @@ import (
 // a stopped node as lost. Each write to the status section therefore applies only while dc-uuid names the DC that
 // made it. The same holds for node removals and attribute updates.
 //
-// The write that sets dc-uuid can be late too. It must not replace a DC that has remained in its role or has been
-// elected again. Each DC therefore keeps a "stamp" in its node_state: a value that changes with each election that the
-// DC wins and with each new ring. A write of dc-uuid applies only if the previous DC's stamp is unchanged.
+// The write that sets dc-uuid can be late too, and must not displace a DC that is still active. Each DC therefore
+// keeps a "stamp" in its node_state, and changes the stamp whenever it wins an election or the ring changes. A new
+// DC's write of dc-uuid applies only if the previous DC's stamp has not changed since the write was issued.
 
 // stampAttr is the attribute of a DC's node_state that holds its stamp.
 const stampAttr = "dc-stamp"

@@ -47,8 +47,8 @@ func (j *joins) offerNewcomers() {
 		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
 	}
 	for _, m := range to {
-		// A node that has survived its fencing may still run resources. Stop their recovery until the node has
-		// reported what it runs.
+		// A fenced node that returns without a reboot may still run its resources. Do not start them elsewhere until
+		// the node has reported what it runs.
 		if n := j.Peers.ByMember(m); n != nil && j.Record(n).RefutesFencing() {
 			j.transitions.invalidate(n.Name + " has returned without a reboot, although it was fenced")
 		}
@@ -208,8 +208,8 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advanceState()
 }
 
-// restoreUnfencing restores the record of a member's unfencing if the CIB has lost it, unless the member is known to
-// have been cut off since.
+// restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does nothing
+// if the member is known to have been fenced from storage since that unfencing.
 func (j *joins) restoreUnfencing(n *peer.Node, u *wire.Unfencing) {
 	if u != nil && j.Seen.Attr(n.UUID(), "#node-unfenced") == "" && !j.Record(n).AwaitsUnfencing {
 		for _, up := range unfencingAttrs(n.Name, *u) {

@@ -115,6 +115,6 @@ func (j *joins) admitWithReportedHistory(m messaging.MemberID, n *peer.Node) boo
 	written := *report
 	written.Written = true
 	j.onJoinConfirm(m, n, &written)
-	j.unwritten[m] = report // The member's own confirmation may still come.
+	j.unwritten[m] = report // Keep the report, because the member may still confirm the join itself.
 	return true
 }

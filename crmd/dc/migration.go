@@ -72,11 +72,13 @@ func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	s.reprobeTargets()
 }
 
-// isOpenOnSource reports whether the history on the source of a migration leaves open that the resource arrives on the
-// target. The argument is an <lrm_resource> element or nil. No operation on the target can end such a migration.
+// isOpenOnSource reports whether a migration may still deliver its resource to the target, judging by the source's
+// operation history. If so, not even a stop on the target proves that the migration is over. The argument is the
+// source's <lrm_resource> element, or nil.
 //
-// If the source has run later operations, a target that has shut down is exempt. The scheduler lets a target leave only
-// after the source has stopped the resource or been fenced, so the record is left over from an old migration.
+// The result is false if the source has run later operations and the target has shut down. The migration must be an
+// old one in that case, because the scheduler lets a target shut down only after the source has stopped the resource
+// or been fenced.
 func (s *nodeStates) isOpenOnSource(records *etree.Element) bool {
 	record := migrateToRecord(records)
 	if record == nil {
@@ -131,8 +133,8 @@ func (s *nodeStates) isWrittenOff(uuid string) bool {
 	return s.isAbsent(uuid) && (!s.Options.Bool("stonith-enabled") || n != nil && s.Record(n).IsFenced())
 }
 
-// hasReturnedWithoutRecord reports whether the source of an interrupted migration has joined again and knows nothing
-// of the migration. A node that reboots quickly does so without ever counting as fenced.
+// hasReturnedWithoutRecord reports whether the source of an interrupted migration has rejoined without any record of
+// the migration. This happens if the source reboots so quickly that it is never marked as fenced.
 func (s *nodeStates) hasReturnedWithoutRecord(m migration) bool {
 	n := s.Peers.ByUUID(m.source)
 	return n != nil && n.Online() && s.joins.phase(n.Member) == join.Confirmed &&
@@ -212,11 +214,13 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
 }
 
-// targetHistoryMayMislead reports whether the history on the target of a migration may only seem newer than the
-// migration, while the target still expects the resource. Only timestamps can order the operations of two DCs, and a
-// clock may have been set back.
+// targetHistoryMayMislead reports whether the last operation on a migration's target may wrongly appear to be newer
+// than the migration. That is possible if different DCs requested the two operations, because they are then compared
+// by timestamp, and a clock may have been set back. The result is true only while the target still expects the
+// resource to arrive.
 //
-// A target that has shut down is exempt. It cannot be probed, so the doubt would get it fenced.
+// The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
+// get it fenced.
 func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	if s.hasShutDown(uuid) {
@@ -226,15 +230,16 @@ func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element)
 	return last != nil && status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.expectsArrival(uuid, m.resource)
 }
 
-// haveSameDC reports whether one DC has ordered both operations.
+// haveSameDC reports whether the same DC requested both operations.
 func haveSameDC(a, b *etree.Element) bool {
 	keyA, errA := graph.ParseKey(document.Get(a, "transition-key"))
 	keyB, errB := graph.ParseKey(document.Get(b, "transition-key"))
 	return errA == nil && errB == nil && keyA.UUID == keyB.UUID
 }
 
-// expectsArrival reports whether a node lists a resource as possibly active without naming its agent, as the target of a
-// migration does until the resource has arrived. An entry with an agent proves nothing, because it outlasts a stop.
+// expectsArrival reports whether a node is waiting for a resource to migrate to it. A waiting node has the resource
+// in its list of possibly active resources, without an agent name. Entries with an agent name are ignored, because
+// they remain in the list after the resource has stopped.
 func (s *nodeStates) expectsArrival(uuid, resource string) bool {
 	list := activelist.Parse(document.Get(document.Child(s.NodeState(uuid), "lrm"), activelist.Attr))
 	return slices.ContainsFunc(list, func(e activelist.Entry) bool { return e.ID == resource && e.Type == "" })

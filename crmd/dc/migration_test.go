@@ -22,7 +22,7 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 		note = `unprobed_migrations="vm=node2"`
 	)
 
-	// The source is fenced while the target has not joined, so the probe has to wait.
+	// The migration's source is fenced before the target has joined, so the DC cannot probe the target yet.
 	first := controllerWith(t, target+source)
 	first.states.markRemoteDown("3", nil)
 	before, _, erased := strings.Cut(writesOf(first.Take()), strings.TrimPrefix(view.StatePath("3", "lrm"), "/cib"))

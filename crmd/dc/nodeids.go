@@ -23,8 +23,9 @@ import (
 
 var errNodeIDs = errors.New("the node IDs in the CIB are being corrected")
 
-// correctNodeIDs begins the next correction of the node entries, and reports whether one was needed. New IDs apply
-// only to the configuration that they were computed from. A concurrent change causes another check.
+// correctNodeIDs starts a CIB write if any node entry has the wrong ID or name, and reports whether it has done so.
+// Each call makes one kind of correction. New IDs are not written if the configuration changes first; that change
+// triggers another check.
 func (s *nodeStates) correctNodeIDs() bool {
 	if s.dropFormerRemotes() || s.moveDisplacedNodes() {
 		return true
@@ -43,9 +44,10 @@ func (s *nodeStates) correctNodeIDs() bool {
 	return true
 }
 
-// identifiedNodes returns the nodes whose ID and name certainly belong together. It omits a node if the status section
-// describes another machine with that ID or name, because the new machine replaces the old one only when it joins. For
-// the same reason, it omits an absent node of whose name the CIB knows nothing.
+// identifiedNodes returns the nodes for which the pairing of ID and name is certain. It omits nodes that may be
+// replacement machines, because a replacement takes over the old machine's entry only when it joins. A node may be a
+// replacement if the status section has another machine with its ID or name, or if it is absent and the CIB does not
+// know its name.
 func identifiedNodes(v *view.Cluster) []*peer.Node {
 	return slices.DeleteFunc(v.Peers.All(), func(n *peer.Node) bool {
 		if n.Name == "" || v.Peers.ByName(n.Name) != n {
@@ -67,8 +69,9 @@ func contradicts(e *etree.Element, n *peer.Node) bool {
 	return document.Get(e, "type") != "remote" && (document.ID(e) == n.UUID()) != hasName(e, n)
 }
 
-// dropFormerRemotes removes the entry and state of each idle remote node that has since become a cluster node, and
-// reports whether there was one. Its attributes, including a shutdown request, would otherwise go to the wrong entry.
+// dropFormerRemotes removes the old remote node entry and state of each machine that has become a cluster node,
+// provided that the remote node is idle. It reports whether it has found any. If the old entry stayed, it would
+// receive the cluster node's attributes, including shutdown requests.
 func (s *nodeStates) dropFormerRemotes() bool {
 	found := false
 	for entry := range document.Children(document.Section(s.Root, "nodes"), "node") {
@@ -103,9 +106,9 @@ func entryNamed(section *etree.Element, n *peer.Node) *etree.Element {
 	return found
 }
 
-// withNodeIDs returns a copy of a nodes section that agrees with the given nodes. An entry keeps its name and attributes
-// and gets the right ID. It is renamed only if its ID belongs to a node that has no entry. Entries that are left over
-// with the ID or name of one of the nodes are removed.
+// withNodeIDs returns a copy of a nodes section in which the given nodes have their correct IDs and names. An entry
+// with a node's name keeps its attributes and gets that node's ID. If no entry has the node's name, the entry with
+// the node's ID is renamed. Any other entry that conflicts with one of the nodes is removed.
 func withNodeIDs(section *etree.Element, known []*peer.Node) *etree.Element {
 	section = document.Clone(section)
 	owners := map[*etree.Element]*peer.Node{}

@@ -16,7 +16,8 @@ import (
 // away, it plans as if it had no quorum and no-quorum-policy were "freeze". Healthy resources then keep running. The
 // DC can still stop a resource after a failure, a shutdown request or the loss of a ticket.
 
-// followCIBCheck requests a new plan when the DC's CIB becomes possibly outdated, or is known to be current again.
+// followCIBCheck requests a scheduler run when the DC begins to suspect that its CIB is outdated, and again when the
+// CIB is known to be current.
 func (t *transitions) followCIBCheck() {
 	if distrusts := t.DistrustsCIB(); distrusts != t.distrusted {
 		t.distrusted = distrusts

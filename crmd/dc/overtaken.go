@@ -11,23 +11,26 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// A fencing proves nothing if its target boots and joins while the agent is running, so the DC repeats it. If the
-// machine boots faster than the agent acts, each repetition switches off the boot that the previous one has caused.
-// When a repetition is overtaken too, the DC therefore pauses for as long as that repetition took. That was enough time
-// for the node to return, and a node that returns needs no fencing. Its resources stay blocked during the pause.
+// A fencing is "overtaken" if its target boots and rejoins while the fence agent is still running. The result then
+// does not prove that the node is down, so the DC fences the node again. If the machine boots faster than the agent
+// acts, this could go on forever, with each attempt switching off a newly booted node.
+//
+// If the second attempt is overtaken too, the DC therefore pauses for as long as that attempt took. This gives the
+// node enough time to rejoin, after which it needs no fencing. The node's resources stay blocked during the pause.
 
-// An overtakenFencing describes the repetitions of a fencing whose result came too late to count.
+// An overtakenFencing tracks the retries of a fencing whose target rejoined before the fence agent had finished.
 type overtakenFencing struct {
 	isRepeating bool
 	repeatedAt  time.Duration
 	pauseUntil  time.Duration
 }
 
-// overtakenFencings holds an entry for each lowercase target whose fencing has been overtaken.
+// overtakenFencings maps lowercase node names to their [overtakenFencing] entries.
 type overtakenFencings map[string]*overtakenFencing
 
-// noteResult records the end of a fencing. The fencing was overtaken if the devices have succeeded, but the target may
-// have returned since the order. A withdrawn result names a device only in that case.
+// noteResult records the result of a fencing, and starts a pause if a retry was overtaken. "Overtaken" means that the
+// devices succeeded, but the target may have rejoined in the meantime. Such a result either has Back set, or is
+// withdrawn and names a device.
 func (o overtakenFencings) noteResult(e fencing.Event, now time.Duration) {
 	if e.Action == "on" || e.Manual() {
 		return

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// temporaryEntry is the description of a remote node's entry that the DC has restored after the administrator deleted
-// both the entry and the connection. The DC completes the deletion once the node is idle.
+// temporaryEntry is the description attribute that marks a remote node's entry as temporary. The DC creates such an
+// entry if an administrator deletes a remote node and its connection while the node may still run resources. The DC
+// deletes the entry once the node is idle.
 const temporaryEntry = "kept until this removed node has been emptied or fenced"
 
 // syncRemoteEntries keeps [status.InUseAttr] set while a remote node may run resources, and deletes it once the node
@@ -39,9 +40,9 @@ func (s *nodeStates) syncRemoteEntries() {
 	}
 }
 
-// recordUnusedRemotes records a new remote node as absent if its connection is disabled or has failed to start. The
-// scheduler already considers such a node idle, but only while it has no entry. Setting any attribute, such as standby,
-// creates an entry, and would get the node fenced.
+// recordUnusedRemotes marks a new remote node as absent if its connection is disabled or has failed to start. This
+// protects the node from startup fencing. Without the mark, the scheduler would fence the node as soon as it had an
+// entry in the nodes section. Setting any attribute, such as standby, creates such an entry.
 func (s *nodeStates) recordUnusedRemotes() {
 	var names []string
 	for _, name := range s.DefinedRemotes() {
@@ -83,8 +84,8 @@ func (s *nodeStates) markRemote(name string) {
 	s.writer.write("node "+name, s.InUseUpdate(name, description))
 }
 
-// unmarkRemote deletes a node's [status.InUseAttr]. It also deletes the attribute's set and a temporary entry, unless
-// they hold other attributes.
+// unmarkRemote deletes a node's [status.InUseAttr]. If that leaves the attribute set empty, it deletes the set too.
+// The same applies to a node entry that is marked with [temporaryEntry].
 func (s *nodeStates) unmarkRemote(name string) {
 	s.Log(step.Info, "a removed remote node no longer runs resources", "node", name)
 	entry := fmt.Sprintf("/configuration/nodes/node[@id='%s']", xpathSafe(name))

@@ -63,9 +63,9 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 		t.schedule("a result arrived during the scheduler run")
 	}
 	if previous.leaves && !t.shutsDownSelf(plan.Graph) {
-		// The DC's own shutdown action completed during the scheduler run, so the new plan omits it. The DC would
-		// have left only at the end of the previous transition, which has now been replaced. The shutdown must
-		// therefore be planned again.
+		// Plan the DC's own shutdown again. Its shutdown action completed during the scheduler run, so the new graph
+		// omits that action. But the DC exits only at the end of the transition that contains the action, and that
+		// transition has just been replaced.
 		t.schedule("the shutdown of the DC is not in the new plan")
 	}
 	if len(plan.Held) > 0 {

@@ -45,7 +45,7 @@ func (s *nodeStates) membershipOf(n *peer.Node) [][2]string {
 		case join.Confirmed:
 			attrs[2][1] = "member"
 			if s.Record(n).Is(nodes.Stopping) {
-				return attrs // The node records that it is expected to be down.
+				return attrs // The node itself sets expected=down.
 			}
 			return append(attrs, [2]string{"expected", "member"})
 		case join.Nacked:
@@ -164,7 +164,7 @@ func (s *nodeStates) verifyCIB() {
 	}
 	s.writer.repeatAttrs()
 	s.lastQuorum = ""
-	if !s.correctNodeIDs() { // Otherwise the corrected configuration causes another check.
+	if !s.correctNodeIDs() { // If IDs are being corrected, the rest runs after that write.
 		s.joins.restoreMembers()
 		s.restoreUnfencedNodes()
 	}

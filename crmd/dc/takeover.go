@@ -35,8 +35,9 @@ func (t *transitions) dropDoubtedStatus() bool {
 	return t.doubtsAbsent
 }
 
-// forgetDoubtedRemotes deletes the evidence that resources are stopped on remote nodes to which no member is
-// connected, and reports whether it has found any. Those resources then start only after a probe or a fencing.
+// forgetDoubtedRemotes deletes the status entries that show resources as stopped on disconnected remote nodes,
+// because another partition may have started those resources. The resources then cannot start until the remote node
+// has been probed or fenced. The method reports whether it has found any such entries.
 func (t *transitions) forgetDoubtedRemotes() (found bool) {
 	for entry := range document.Children(document.Section(t.Root, "nodes"), "node") {
 		name := document.ID(entry)
@@ -50,10 +51,10 @@ func (t *transitions) forgetDoubtedRemotes() (found bool) {
 					t.writer.deleteStatus(name, view.HistoryPath(name, document.ID(r)), nil)
 				}
 			}
-		case t.AbsentNodesCanGetQuorum(): // Otherwise a CIB merge has removed the entry if it was outdated.
+		case t.AbsentNodesCanGetQuorum(): // Without a quorum device, the CIB merge removes outdated entries.
 			found = true
 			t.Log(step.Warn, "deleting the state of an idle remote node because a node with the quorum device's vote may have started resources on it", "node", name)
-			t.Nodes.Distrust() // The node's record must follow the CIB, or the DC would restore the entry.
+			t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would restore the entry.
 			t.writer.deleteStatus(name, "/cib/status/node_state[@id='"+name+"']", nil)
 		}
 	}
@@ -71,7 +72,7 @@ func (t *transitions) markDoubtedNodesLost() (found bool) {
 		}
 		found = true
 		t.Log(step.Warn, "treating a stopped node as lost because it may have been running with the quorum device's vote", "node", n.Name)
-		t.Nodes.Distrust() // The node's record must follow the CIB, or the DC would mark the node as down again.
+		t.Nodes.Distrust() // Let the CIB override the in-memory record, or the DC would mark the node as down again.
 		t.writer.writeStatus("loss of "+n.Name, document.New("node_state", "id", id, "expected", "member"))
 		if t.HasHistory(id) && !t.Runs(id) {
 			// Delete the history. A node that has a history but no record of an armed watchdog cannot be fenced by a

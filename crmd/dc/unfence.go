@@ -45,9 +45,9 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	}
 }
 
-// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. Such a node may run
-// any resource. It may have taken the resource over from a node that was cut off, because a cold start also loses the
-// record of that fencing.
+// unseenNode returns the name of a node that is subject to startup fencing, or "" if there is none. Such a node
+// matters for unfencing, because it may have taken over resources from a node that was fenced from storage. After a
+// cold start, the cluster has no record of that fencing.
 func (f *fencer) unseenNode() string {
 	listed := document.Section(f.Root, "nodes")
 	for _, n := range f.Peers.All() {
@@ -59,18 +59,20 @@ func (f *fencer) unseenNode() string {
 	return ""
 }
 
-// staleResource returns the ID of a resource that makes an unfencing action unsafe, or "" if there
-// is none. Such a resource is still active on the target. Unfencing would reconnect it to disks
-// that another node may have used in the meantime. The scheduler stops the resource first, unless
-// the resource is unmanaged. A resource whose history was erased counts as active until it is probed.
-// Unless the target may have been cut off, only a resource that is also active on another node counts.
+// staleResource returns the ID of an active resource that makes it unsafe to unfence the action's target, or "" if
+// there is none. Unfencing would reconnect the resource to disks that another node may have used in the meantime. The
+// scheduler normally stops such a resource first, but cannot if the resource is unmanaged.
+//
+// If mayBeCutOff is true, the target may have been fenced from storage, and every active resource that requires
+// unfencing is unsafe. Otherwise a resource is unsafe only if it is also active on another node. A resource whose
+// history was erased counts as active until it is probed.
 func (f *fencer) staleResource(a *graph.Action, mayBeCutOff bool) string {
 	if !mayBeCutOff && !f.Runs(a.OnNodeUUID) {
 		return ""
 	}
 	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
 	if err != nil {
-		return "" // The scheduler has just read this CIB.
+		return "" // Unlikely, because the scheduler has just parsed the same CIB.
 	}
 	n := c.FindNode(a.OnNode)
 	for todo := slices.Clone(c.Resources); len(todo) > 0; todo = todo[1:] {
@@ -104,9 +106,9 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// checkUnfencingNeeded requires a target to be unfenced again if a fencing may have revoked its storage access without
-// taking it down. Call it at the end of a fencing operation. The access may have been revoked even if the operation was
-// abandoned, or if the DC has rejected a device's report of success.
+// checkUnfencingNeeded marks a target as needing unfencing if it may have lost its storage access but is not recorded
+// as fenced. Call it at the end of a fencing operation. The access may be lost even if the operation was abandoned,
+// or if the DC has rejected a device's report of success.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) {

@@ -13,8 +13,8 @@ import (
 // time to repeat the request.
 const inheritedOpTimeout = 5 * time.Second
 
-// unknownLag is subtracted from the time of a device run if it is unknown when the device acted. The run then seems so
-// old that only the boot ID can prove that the target has not rebooted since.
+// unknownLag backdates a fence device run whose real time is unknown. The run then appears older than any boot of the
+// target, so only a matching boot ID can prove that the target has not rebooted since the run.
 const unknownLag = 100 * 365 * 24 * time.Hour
 
 // An inheritedOp is a former DC's unfinished fencing operation for which no device is running.
@@ -38,8 +38,8 @@ func (c *Coordinator) Adopt(
 			req.dropped = clientLeftWhy
 		}
 		if o := c.findEquivalent(m, req); o != nil {
-			// The reason for this request is unknown. Assume that the request may be withdrawn under the same
-			// conditions as the equivalent operation. If the assumption is wrong, the next scheduler run requests the
+			// The former DC's reason for this request is unknown, so copy the conditions for withdrawing it from the
+			// operation that it joins. If the request is withdrawn wrongly, the next scheduler run requests the
 			// fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
@@ -54,7 +54,7 @@ func (c *Coordinator) Adopt(
 		req.IfAbsent, req.IfNoQuorum = tries[0].IfAbsent, tries[0].IfNoQuorum
 		c.begin(m, req, levels(e.Action, e.Target)).resume(tries)
 	}
-	c.resumeWaiting(m) // An operation may end at once, so all requests that share its result must have joined it by now.
+	c.resumeWaiting(m) // This may finish an operation, so it must come after all requests have been adopted.
 	for _, e := range c.log.abandonedOps() {
 		c.awaitAbandoned(m, e, levels, timeout)
 	}
@@ -105,7 +105,7 @@ func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels f
 	if o.waits {
 		c.advance(m, o)
 	}
-	clear(first.tried) // Allow a retry on the same node, which may refuse the run only because another DC ordered it.
+	clear(first.tried) // Allow a retry on the same node, which may have refused to obey the former DC.
 }
 
 func requestOf(e Event, timeout time.Duration) Request {

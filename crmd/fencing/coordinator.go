@@ -36,12 +36,13 @@ type Request struct {
 	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
-	// Epoch is the value of [Log.Epoch] when the request was found to be safe. If it is 0, the value at the start of
-	// the operation is used. An unfencing that the cluster requested starts no more devices once the epoch has changed.
+	// Epoch is the value of [Log.Epoch] when the caller checked that the request was safe. Zero means the value at
+	// the start of the operation. If the epoch changes, another partition may have fenced the target, so an automatic
+	// unfencing starts no more devices.
 	Epoch int
 
-	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. A fencing level that
-	// has begun is completed for a dropped request, but no new level is started.
+	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. Once a request is
+	// dropped, the current fencing level still runs to its end, but no further level is tried.
 	dropped string
 }
 
@@ -366,8 +367,8 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
 		for _, other := range c.sortedOps() {
-			// The device that timed out would probably hang for a waiting operation too. Postpone that operation's
-			// level, unless its current step restores power, which no other device can do.
+			// Another operation that is waiting for the same device would probably time out too, so let it try its
+			// next level first. The exception is a step that restores power, because no other device can do that.
 			if other.waits && other.levels[0].currentStep().device.ID == o.device && !other.levels[0].currentStep().lenient {
 				other.postponeLevel()
 			}

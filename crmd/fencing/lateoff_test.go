@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A fence agent keeps running after its node has left the ring and has been fenced from storage. If the agent revoked
-// its target's access after that target was unfenced, the target would be a member without its disks.
+// An unfencing must wait for a fence agent that may still be running "off" on a lost node. Otherwise the agent could
+// revoke the target's storage access after the unfencing, and leave a cluster member without its disks.
 func TestUnfencingWaitsForFencingAgentOnLostNode(t *testing.T) {
 	for _, answers := range []bool{false, true} {
 		log, runners := NewLog(), []Runner{{Name: "node1"}, {Name: "node2"}}

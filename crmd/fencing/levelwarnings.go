@@ -26,8 +26,9 @@ func levelOrderProblems(c *status.Cluster, devices []Device) []string {
 	return slices.Compact(list)
 }
 
-// warnPowerAfterStorage returns a warning if a level that only switches the power follows a level with storage fencing. It
-// applies to clusters of two nodes, where the node that has lost the race for the disks goes on to that level.
+// warnPowerAfterStorage returns a warning if a power fencing level comes after a storage fencing level. That order is
+// dangerous when a two-node cluster splits. The node that loses the race for the disks falls back on the power
+// switch, and can turn off the winner.
 func warnPowerAfterStorage(levels [][]Device) []string {
 	storage := ""
 	for _, level := range levels {
@@ -42,8 +43,9 @@ func warnPowerAfterStorage(levels [][]Device) []string {
 	return nil
 }
 
-// missingLevelProblems returns a warning for each cluster node that has no fencing levels, although it uses devices
-// that share a level for another node. Each device is then tried alone, and may cut only one of two power supplies.
+// missingLevelProblems warns about each cluster node that seems to be missing from fencing-topology. Such a node has
+// no fencing levels, but two of its devices form one level for another node. Without a level, either device alone
+// counts as fencing the node, although it may cut only one of two power supplies.
 func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {

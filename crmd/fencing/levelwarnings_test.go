@@ -38,7 +38,7 @@ func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 	return strings.Join(Problems(root, wall), "\n")
 }
 
-func TestProblemsReportsDangerousOrdersOfDevices(t *testing.T) {
+func TestDangerousFenceDeviceOrderCausesWarning(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		nodes  int
@@ -60,7 +60,7 @@ func TestProblemsReportsDangerousOrdersOfDevices(t *testing.T) {
 	}
 }
 
-func TestProblemsReportsANodeThatUsesTheDevicesOfALevelSeparately(t *testing.T) {
+func TestNodeMissingFromFencingTopologyCausesWarning(t *testing.T) {
 	for _, c := range []struct {
 		name, pattern, devices, hosts string
 		warns                         bool

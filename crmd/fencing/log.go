@@ -202,8 +202,9 @@ func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	return tries[0].began, true
 }
 
-// SwitchedOffAt returns when the devices of a pending fencing had all acted. Call it when the result arrives. The
-// answer is "now", unless the operation is a reboot that went on to switch several devices on again.
+// SwitchedOffAt returns the time by which all devices of a pending fencing had switched the target off. Call it when
+// the result arrives. For a reboot that runs as separate "off" and "on" steps, it returns the start of the first
+// "on". Otherwise it returns now.
 func (l *Log) SwitchedOffAt(now time.Duration, op string) time.Duration {
 	for _, a := range l.attemptsOf(op) {
 		if a.Action == "on" {

@@ -19,17 +19,18 @@ func (l *Log) NoteMissedQuorum() {
 
 // PredatesMissedQuorum reports whether a successful fencing was ordered before the last call of [Log.NoteMissedQuorum].
 //
-// Call it for every result, in order, before passing the result to [Log.Record]. The order matters for a request that
-// joined another operation. Such a request has no device runs of its own, so the method repeats the answer that it gave
-// for that operation.
+// Call it for every result, in order, before passing the result to [Log.Record]. The order matters if several
+// requests share one operation. Only the first request has device runs, so the later ones reuse the answer for the
+// first.
 func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predatesGap }
 
 // OrderedAsOutsider reports whether a successful fencing was ordered while this node was not a member of a partition
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
-// firstRunOf returns the first device run of a successful fencing, or the zero value if it is unknown. It skips
-// the runs that have been repeated with success, as happens if a new DC begins the operation again.
+// firstRunOf returns the first device run that a successful fencing relies on, or the zero value if it is unknown. A
+// run is skipped if the same device later repeated the action successfully, as happens when a new DC restarts the
+// operation.
 func (l *Log) firstRunOf(e Event) attempt {
 	if e.State != StateSuccess || e.Action == "on" {
 		return attempt{}

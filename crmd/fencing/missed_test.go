@@ -5,8 +5,8 @@ package fencing
 
 import "testing"
 
-// A fencing result is unreliable if other nodes may have had quorum without this node since the fencing began. The same
-// goes for a request that joined that fencing, but not for a fencing that began later.
+// A fencing result is unreliable if other nodes may have had quorum without this node since the fencing began. That
+// must apply to all requests that share the result, but not to a fencing that began afterward.
 func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	log := NewLog()
 	log.Began(0, Attempt{ID: "run 1", Op: "old", Target: "n1", Action: "off"})
@@ -24,7 +24,7 @@ func TestQuorumLossMakesEarlierFencingsUnreliable(t *testing.T) {
 	}
 }
 
-func TestOnlySuccessfulRepetitionsRenewAFencing(t *testing.T) {
+func TestOutdatedFencingCountsOnlyIfAllDevicesSucceedAgain(t *testing.T) {
 	for _, tt := range []struct {
 		name, before, after string // the devices that ran before and after the missed quorum
 		answered, want      bool

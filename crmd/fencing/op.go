@@ -145,10 +145,13 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pickRunner chooses the node that runs a step. It prefers nodes on which the device is started,
-// and otherwise follows the order of runners. If the device relies on the target to reset itself, the
-// nodes that check the evidence for that come first; their refusal ends the step. The target itself is
-// chosen only for unfencing, or if no other runner could try. The target never runs the "on" step that
+// pickRunner chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise
+// follows the order of runners.
+//
+// For watchdog and SBD fencing, it avoids nodes of older releases, which do not check that the target is able to
+// reset itself. If that check fails on a newer node, the step is not tried elsewhere.
+//
+// The target itself is chosen only for unfencing, or if no other runner could try. It never runs the "on" step that
 // would undo its own fencing.
 func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
 	const self = 3
@@ -200,9 +203,9 @@ func (o *op) recordAnswer(a Answer) {
 	case NotItsTarget:
 		switch {
 		case st.device.Unfences && st.action == "on":
-			l.advance() // The target does not need an unfencing device that does not know it.
+			l.advance() // Skip an unfencing device that does not control this target.
 		case st.needsEvidence():
-			o.skipStep() // The next node might not check the evidence.
+			o.skipStep() // Do not try another node, which might not check that the target can reset itself.
 		default:
 			o.postponeLevel()
 		}
@@ -248,8 +251,9 @@ func (o *op) skipStep() {
 	o.levels = o.levels[1:]
 }
 
-// seekStep advances the operation to a step that a former DC tried. It never skips a required step. Levels can share
-// devices, so a run of a later step does not prove that the earlier steps of the same level succeeded.
+// seekStep advances the operation to a step that a former DC tried. It never skips a required step, because it cannot
+// assume that the former DC completed that step. The same device can appear in several levels, so the former DC may
+// have been running a different level.
 func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"

@@ -75,14 +75,15 @@ func (l *Log) AwaitsFirstDevice(op string) bool {
 		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
 }
 
-// quorumWait is how long a client's request to cut off an absent node waits for quorum. The partition with quorum may
-// be completing the same request, and after a short split the client should get that result.
+// quorumWait is how long a partition without quorum holds a client's request to fence an absent node from storage
+// before failing it. The majority may be completing the same request. If the split is short, the client then gets the
+// majority's result.
 const quorumWait = 30 * time.Second
 
-// standingFor returns whether this partition may continue a fencing operation (see [Standing]). That normally
-// depends on quorum. However, the partition may continue if it is partway through a fencing level, or if
-// one of its own nodes requested the operation. That excludes a client's request to cut off an absent node.
-// For the cluster's own requests, see [Target.OutOfReach].
+// standingFor decides whether this partition may continue a fencing operation; see [Standing]. The partition needs
+// quorum, unless it is partway through a fencing level or one of its own nodes made the request. However, a local
+// client's request still needs quorum to begin fencing an absent node from storage or the network. The cluster's own
+// requests are further limited by [Target.OutOfReach].
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
 	switch {

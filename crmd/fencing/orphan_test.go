@@ -43,7 +43,8 @@ func TestMinorityRetriesOnlyItsOwnFencing(t *testing.T) {
 	}
 }
 
-// The client's own partition may tell the client that its request has failed.
+// A client's fencing request must not be retried after the client's node has left, unless that node returns and asks
+// again. The client may already have been told that the request failed.
 func TestClientRequestContinuesOnlyWhileItsNodeWaits(t *testing.T) {
 	req := Request{ID: "op", Target: "n3", Action: "reboot", Client: "stonith_admin", Origin: "n1"}
 	levels, without, with := parseLevels("a"), []Runner{{Name: "n2"}, {Name: "n4"}}, []Runner{{Name: "n2"}, {Name: "n1"}}
@@ -87,7 +88,8 @@ func TestAbandonedFencingRequestIsNotRunLater(t *testing.T) {
 	}
 }
 
-// The partition with quorum would keep the target as a member, although the target has lost its disks.
+// A partition without quorum must not fence an absent node from storage for a client. The majority would not know of
+// that fencing, and would keep using a node that has lost its disks.
 func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 	for _, tc := range []struct {
 		name, target, action string
@@ -120,7 +122,7 @@ func TestClientNeedsQuorumToCutOffAnAbsentNode(t *testing.T) {
 	}
 }
 
-func TestLossOfQuorumRecallsOnlyAClientsRunThatCutsOffAnAbsentNode(t *testing.T) {
+func TestQuorumLossCancelsClientStorageFencingOfAbsentNode(t *testing.T) {
 	for _, tc := range []struct {
 		target              string
 		storage, wantRecall bool

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestProblemsReportsOnePlugForSeveralNodes(t *testing.T) {
+func TestPlugSharedBySeveralNodesCausesWarning(t *testing.T) {
 	pair := func(name, value string) string {
 		return `<nvpair id="` + name + `" name="` + name + `" value="` + value + `"/>`
 	}

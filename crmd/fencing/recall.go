@@ -3,16 +3,19 @@
 
 package fencing
 
-// The node that runs a fence device cannot tell whether the scheduler still requires the fencing. The DC therefore
-// recalls the run if a new plan no longer does. The operation goes on until that node answers, because the agent may
-// have started already.
+// A node that is waiting to run a fence device cannot tell whether the fencing is still needed. If a new transition
+// no longer includes the fencing, the DC therefore "recalls" the run, which tells the node not to start the agent.
+// The operation stays open until the node answers, because the agent may have started already.
 
 // A Recall tells a node not to start the agent of a [Run].
 type Recall struct{ ID, Why string }
 
-// RecallUnplanned returns a recall for each run that only an earlier plan has required. Call it after each new plan.
-// It also recalls a client's run that would cut off an absent node although this partition has lost quorum,
-// and a later run of a level whose target has rebooted.
+// RecallUnplanned returns a [Recall] for each fence device run that should no longer start. Call it after each
+// scheduler run.
+//
+// A device run is recalled in three cases. First, the scheduler no longer requires the fencing. Second, a client has
+// asked to fence an absent node from storage or the network, and this partition has lost quorum. Third, the target
+// has rebooted partway through a fencing level.
 func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 	m := callContext{runners: runners}
 	var list []Recall
@@ -32,8 +35,8 @@ func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 func (c *Coordinator) whyRecall(m callContext, o *op) string {
 	switch t := c.target(m, o.req.Target); {
 	case o.levels[0].at > 0:
-		// Only the first run of a level carries a boot ID, so the node that runs a later one cannot see that its
-		// target has rebooted during the delay.
+		// The DC has to check whether the target has rebooted during the device's delay. The node that runs the
+		// device cannot check that, because the target's boot ID is sent only for the first device of a level.
 		return c.whyObsolete(m, o)
 	case !t.Unplanned:
 		return ""

@@ -18,8 +18,8 @@ import (
 type RunReport struct {
 	ID, Op                 string // the IDs of the run and of its operation
 	Device, Target, Action string
-	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty
-	// if the operation was not announced before the order.
+	// Client, Origin and Requested are the client, the origin and the action of the operation. They are empty if the
+	// DC started the device before it announced the operation.
 	Client, Origin, Requested string
 	// BootID identifies a boot of the target that began before the run was ordered. The reporting node sets it only if
 	// the target cannot have started resources in a later boot. If BootID is empty, the report shows only that the

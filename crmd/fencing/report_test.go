@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A reportCase is a DC that receives node n2's report of a run against n1.
+// A reportCase is a test fixture in which node n2 tells the DC that it is running a fence device against n1.
 type reportCase struct {
 	log     *Log
 	report  RunReport

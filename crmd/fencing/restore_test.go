@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Two nodes share their power strips. The reboot of one node is waiting for a strip when that strip times out while
-// switching the other node's outlet.
+// A reboot must restore a node's power even if the power strip has just timed out while switching another node's
+// outlet.
 func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 	runners := []Runner{{Name: "node1"}}
 	c := NewLog().Coordinator(ids("run"))

@@ -56,9 +56,9 @@ func (c *Coordinator) target(m callContext, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the effect of the operation survives a reboot of the target. That is true of unfencing,
-// and of fencing that only cuts off storage access. It is not true of fencing with a power switch. The result does not
-// say whether the fencing is still needed; a reboot always ends that need.
+// spansBoots reports whether the operation's effect lasts through a reboot of the target. That is true of unfencing
+// and storage fencing, but not of power fencing. Whether the fencing is still needed is a separate question: after a
+// reboot, it never is.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -158,7 +158,7 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 	}
 	t := c.target(m, o.req.Target)
 	if t.wasUpAt(o.bootIDSetAt) {
-		return false // Ignore the boot IDs, because the request may predate this DC's knowledge of the current one.
+		return false // Do not compare boot IDs, because the request's ID may have been outdated from the start.
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID

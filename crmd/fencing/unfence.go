@@ -33,9 +33,9 @@ func (l *Log) noteOpenRun(now time.Duration, s openRun) {
 	l.openRuns = append(l.openRuns, s)
 }
 
-// Acknowledged restarts the timeout of an "on" action when a controller acknowledges that action. The node that runs
-// the agent may read the DC's command much later than this node did, and only then starts its own timeout. It asks for
-// the acknowledgments at that moment, so they show when the timeout really began.
+// Acknowledged restarts this log's timeout for an "on" action when a controller acknowledges that action. The node
+// that runs the agent starts its own timeout only when it reads the DC's command, which may be much later than this
+// node did. That node requests acknowledgments at the same moment, so they mark the real start of the timeout.
 func (l *Log) Acknowledged(now time.Duration, id string) {
 	for i := range l.openRuns {
 		if s := &l.openRuns[i]; s.id == id {

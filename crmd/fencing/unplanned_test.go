@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Only a fencing that the cluster requested is withdrawn. An administrator's request and an unfencing continue.
+// When the scheduler no longer plans to fence a node, the cluster's own fencing request must be withdrawn. An
+// administrator's request and an unfencing must continue.
 func TestFencingIsWithdrawnWhenNoLongerScheduled(t *testing.T) {
 	for _, tc := range []struct {
 		name, client, action string

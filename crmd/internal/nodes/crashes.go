@@ -80,7 +80,8 @@ func (r *Record) Evacuating() bool { return r.crashes.evacuation.Set }
 // ExtendEvacuation restarts the timeout of the node's evacuation, if there is one.
 func (r *Record) ExtendEvacuation(now time.Duration) { r.crashes.evacuation.At = now }
 
-// NoteOperations stores a summary of the operations that an evacuation may wait for, and reports whether it has changed.
+// NoteOperations stores a summary of the cluster's resource operations, and reports whether it differs from the
+// previous summary. The caller uses this to detect progress while resources are moved off the node.
 func (r *Record) NoteOperations(summary string) (changed bool) {
 	changed = summary != r.crashes.operations
 	r.crashes.operations = summary

@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node is fenced from storage, and a second fencing of it is then reported as successful but fails. The node must
-// stay marked as fenced from storage. Otherwise it would be unfenced while it still runs services from before the
-// fencing.
+// A node must stay marked as fenced from storage even if a second fencing falsely reports success and is then
+// rejected. Otherwise the node would be unfenced while it still runs services from before the first fencing.
 func TestStorageFencingSurvivesFalseFencingReport(t *testing.T) {
 	var g Registry
 	r := g.Get("1")

@@ -79,9 +79,9 @@ func (r *Record) hasLaterController() bool {
 	return r.hasController() && r.controller != r.report.controller
 }
 
-// endReport discards the fencing report if the node has a new controller that did not receive the report. Call it
-// when a DC may have admitted that controller. If that DC never saw the report, it may have unfenced the node and
-// started resources there, so the report no longer holds.
+// endReport stops treating the node as fenced if its controller started after the fence device reported success. Call
+// it when a DC may have admitted that controller. A DC that did not know of the fencing may have unfenced the node
+// and started resources there.
 func (r *Record) endReport(now time.Duration) {
 	if r.hasLaterController() {
 		r.Apply(readmitted, now)
@@ -91,8 +91,8 @@ func (r *Record) endReport(now time.Duration) {
 // JoinedAfter reports whether a controller of the node has completed a join after the given time.
 func (r *Record) JoinedAfter(at time.Duration) bool { return r.identity.joinedAt > at }
 
-// OnlyReenteredAfter reports whether the node has been away, entered the ring again after the given time, and has not
-// completed a join since that time.
+// OnlyReenteredAfter reports whether the node returned to the ring after the given time, but its controller has not
+// joined the cluster since that time.
 func (r *Record) OnlyReenteredAfter(at time.Duration) bool {
 	return r.Away() && r.identity.enteredAt > at && !r.JoinedAfter(at)
 }

@@ -70,8 +70,9 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	// If the node may have rejoined elsewhere and reports a boot ID, accept its current controller as previousRun.
-	// That is safe because the boot ID still reveals any attributes from an earlier boot.
+	// The node may have joined another partition with its current controller, so its transient attributes may be
+	// valid. Keep them by treating that controller as the previous one. This requires a boot ID, which lets the DC
+	// still detect attributes from an earlier boot.
 	if !id.isAway || id.mayHaveRejoined && in.Boot != "" {
 		id.previousRun, id.mayHaveRejoined = id.run, false
 	}
@@ -149,8 +150,8 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
-// UpSince returns the earliest time at which the node is known to have been up in the boot that started its most
-// recent controller. The mark is unset if no such time is known.
+// UpSince returns the earliest time at which the node's latest known boot was certainly running. The latest known
+// boot is that of the node's most recent controller. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to have rebooted since the boot with the given ID.

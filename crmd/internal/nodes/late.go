@@ -35,9 +35,9 @@ func (r *Record) MayGetResources(now time.Duration) { r.usedAt, r.usedBoot = now
 // own operations, the migration can continue after this node has rebooted.
 func (r *Record) MayGetMigration(now time.Duration) { r.migrationAt = now }
 
-// BeginProbe records that the DC has told the node to run a probe. If the node has rebooted and joined since its last
-// other operation, the record forgets that operation. The reboot has ended its effect, and the probe shows that the
-// DC no longer relies on the old history.
+// BeginProbe records that the DC has told the node to run a probe. It cancels the last call of
+// [Record.MayGetResources] if the node has rebooted and rejoined since that call. The reboot has stopped those
+// resources, and the probe shows that the DC no longer relies on the old operation history.
 func (r *Record) BeginProbe() {
 	if r.Outlived(r.usedBoot) && !r.Away() {
 		r.usedAt = 0

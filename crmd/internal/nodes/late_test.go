@@ -66,7 +66,7 @@ func TestReturningNodeGetsAGracePeriod(t *testing.T) {
 	}
 }
 
-func TestLateFencingIgnoresOnlyOperationsOfAnEarlierBoot(t *testing.T) {
+func TestLateFencingCountsOnceRebootedNodeIsProbedAndUnused(t *testing.T) {
 	for events, want := range map[string]bool{
 		"order reboot join probe":         true,
 		"order reboot join":               false,

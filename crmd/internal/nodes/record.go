@@ -34,8 +34,8 @@ type Record struct {
 	// AwaitsUnfencing is set from the time a device revokes the node's storage or network access until the node is
 	// unfenced.
 	AwaitsUnfencing bool
-	// Unfencing is the latest time of unfencing that the CIB has shown for the node. While AwaitsUnfencing is set, it
-	// identifies the unfencing that was revoked.
+	// Unfencing is the timestamp of the node's latest unfencing, as read from the CIB. While AwaitsUnfencing is set,
+	// this timestamp is outdated, and only a different one shows that the node has been unfenced again.
 	Unfencing string
 	// VitalOutage is set while the node's controller reports that its executor or CIB daemon is unusable.
 	VitalOutage bool

@@ -72,8 +72,8 @@ func NeverProbed(cib *etree.Element, host Node, remote string, ids []string, now
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !probed[controlID] || probed[status.StripInstance(id)] })
 }
 
-// Prerequisites returns the operation keys of the node's actions that a mandatory order puts before the demotion or
-// stop of some of its resources. The function mustStop selects those resources.
+// Prerequisites returns the operation keys of the actions that must finish on the node before the resources selected
+// by mustStop can be demoted or stopped. It ignores order constraints that are not mandatory.
 func Prerequisites(cib *etree.Element, host Node, mustStop func(id string) bool, now time.Time) map[string]bool {
 	input := buildStopInput(cib, host, nil)
 	constraints := document.Section(input, "constraints")

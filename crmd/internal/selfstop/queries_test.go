@@ -51,7 +51,7 @@ func TestNeverProbedFollowsTheDiscoverySettings(t *testing.T) {
 	}
 }
 
-func TestNeverProbedOnARemoteNodeNeedsItsConnection(t *testing.T) {
+func TestNeverProbedReturnsNothingForDisconnectedRemoteNode(t *testing.T) {
 	config := strings.NewReplacer(`node="node1"`, `node="far"`,
 		"</resources>", `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/></resources>`).Replace(discoveryConfig)
 	cib, err := document.Parse(fmt.Appendf(nil, config, ""))
