@@ -109,8 +109,9 @@ func Tag(ctx context.Context) string {
 // node. The names are separated by spaces.
 const AttrUnusableDaemons = "unusable-daemons"
 
-// AttrOutdatedCIB is a transient node attribute. The DC sets it on its own node while it starts, promotes and
-// fences nothing because other nodes, whose CIB daemons are not running, may have a newer CIB.
+// AttrOutdatedCIB is a transient node attribute that the DC sets on its own node while its CIB may be out of date.
+// That happens when another node may have a newer CIB but its CIB daemon is not running. During that time, the DC
+// does not start or promote resources or fence nodes.
 const AttrOutdatedCIB = "cib-outdated"
 
 // AttrStartsRefused is a transient node attribute. It says why the node refuses to start or promote resources although

@@ -47,8 +47,8 @@ func (b *Book) requestFencing(ev step.Fence) error {
 // DCChanged resends the pending fencing requests to the new DC. It fails a reboot request instead if the target has
 // rebooted since the request was made. The new DC would otherwise reboot the target a second time.
 //
-// An administrator's pending confirmation that a node is down is not resent either. It fails, because only the
-// administrator knows whether the node is still down.
+// DCChanged also fails any pending manual confirmation (stonith_admin --confirm) instead of resending it, because
+// only the administrator knows whether the node is still down.
 func (b *Book) DCChanged() {
 	for _, target := range slices.Sorted(maps.Keys(b.manuals)) {
 		b.Fenced(fencing.Event{Target: target, Action: "off", Device: "manual_ack"}.Lapsed())

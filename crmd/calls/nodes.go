@@ -27,11 +27,13 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	case len(b.Holders(remote)) > 0:
 		return fmt.Errorf("%w: remote node %s is connected: delete its resource first", crmd.ErrInvalid, ev.Node)
 	case b.mayRunResources(remote) && b.Options.Bool("stonith-enabled"):
-		// The removal would delete the records that keep these resources from starting elsewhere.
+		// Removing the node would delete its operation history. The cluster would then start the node's resources
+		// elsewhere, although they may still be running.
 		return fmt.Errorf("%w: remote node %s may still run resources: fence it, or turn it off and run stonith_admin --confirm %[2]s",
 			crmd.ErrInvalid, ev.Node)
 	case b.DefinesRemote(remote) && b.Options.Bool("stonith-enabled"):
-		// The node would remain, without the record that it is idle, and would be fenced.
+		// The connection resource would keep the remote node in the cluster, but the removal would delete the record
+		// that the node is idle. The cluster would then fence the node.
 		return fmt.Errorf("%w: remote node %s is still configured: delete its resource first", crmd.ErrInvalid, ev.Node)
 	}
 	if b.Member == (messaging.MemberID{}) {
@@ -55,8 +57,8 @@ func (b *Book) checkOutsideRing(node string) error {
 	return nil
 }
 
-// RemovalDelivered replies to the calls that asked to remove a node. They fail if the node has returned
-// meanwhile, because the controllers then ignore the message.
+// RemovalDelivered replies to the calls that asked to remove a node, once the removal message has been delivered. The
+// calls fail if the node has rejoined the ring in the meantime, because the controllers then ignore the message.
 func (b *Book) RemovalDelivered(node string) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		if b.removals[t] == node {

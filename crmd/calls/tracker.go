@@ -91,8 +91,8 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// requireNodeName returns the handler begin if the node name is set, and otherwise a handler that returns an error.
-// Without this check, an empty name would mean all nodes.
+// requireNodeName returns the given handler if the node name is set. Otherwise it returns a handler that fails,
+// because an empty name would be taken to mean all nodes.
 func requireNodeName(node string, begin func() error) func() error {
 	if node != "" {
 		return begin

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// In this test the callers give up, and the nodes that they queried never answer.
+// When a caller stops waiting, all state for its call must be freed, even if the queried node never answers.
 func TestAbandonedCallsAreNotLeaked(t *testing.T) {
 	ids := 0
 	v := view.New(view.DefaultConfig(1, "node1", func() string { ids++; return string(rune('a' + ids)) }))

@@ -13,15 +13,16 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// memoryOnlyStore answers each write as a replica does when the disks of all other nodes have failed.
+// memoryOnlyStore is a fake CIB that reports every write as applied in memory but not stored on enough disks. A real
+// replica does that when the disks of all other nodes have failed.
 type memoryOnlyStore struct{ cib.Store }
 
 func (memoryOnlyStore) Do(context.Context, cib.Request) (cib.Result, error) {
 	return cib.Result{}, &cib.Error{Code: cib.CodeError, What: cib.OutcomeMade, Msg: "Change is in effect, but too few nodes could store it"}
 }
 
-// A self-fencing record tells the other nodes that they can rely on a node's watchdog. The node disarms the watchdog as
-// soon as the write that retracts this record succeeds. That write must therefore fail unless it is on disk.
+// A durable write must fail unless it has reached the disks. For example, a node uses a durable write to tell the
+// other nodes to stop relying on its watchdog, and disarms the watchdog as soon as that write succeeds.
 func TestDurableWriteFailsIfItIsNotStored(t *testing.T) {
 	e := &Engine{
 		cfg: Config{Store: memoryOnlyStore{}, Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}, ctx: t.Context(),

@@ -37,9 +37,9 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
-// As returns a controller that checks access for the given user. If there is no engine yet, the returned controller
-// keeps reporting that it is starting, even after the engine has been set. Forwarding its calls to the engine would
-// bypass the access checks.
+// As returns a controller that checks access for the given user. If there is no engine yet, As returns a placeholder
+// that always reports that the controller is starting. The placeholder has no access checks, so it must not forward
+// calls to an engine that is set later.
 func (l *Lazy) As(u acl.User) crmd.Controller {
 	if e := l.e.Load(); e != nil {
 		return e.As(u)

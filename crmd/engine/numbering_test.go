@@ -31,7 +31,8 @@ func (d *replyLosingStore) SetAttr(ctx context.Context, up cib.AttrUpdate) error
 	return err
 }
 
-// The first replies from the CIB are lost, so the engine resends the write.
+// The engine resends a write when the CIB's reply is lost. A write that increments a fail count must still take
+// effect only once.
 func TestRetriedWriteIncrementsFailCountOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)

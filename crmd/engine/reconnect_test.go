@@ -36,8 +36,8 @@ func (b *absentBus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) 
 	return nil, b.refuse()
 }
 
-// Without fencing, a node stops its resources if it has no messaging daemon for about a second. A
-// daemon that returns before then must not go unnoticed because the controller is backing off.
+// The controller must reconnect as soon as the messaging daemon is back, without a long backoff. If fencing is
+// disabled, a node stops its resources after about a second without that connection.
 func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
 	for name, connect := range map[string]func(*Engine, context.Context){
 		"group":  (*Engine).joinGroup,

@@ -34,8 +34,8 @@ func (emptyWatch) Snapshot() lrmd.Snapshot                   { return lrmd.Snaps
 func (emptyWatch) Next(context.Context) (lrmd.Result, error) { return lrmd.Result{}, lrmd.ErrClosed }
 func (emptyWatch) Close() error                              { return nil }
 
-// The core considers an accepted operation lost if it is missing from a new executor's snapshot. A snapshot that was
-// taken before the operation must therefore reach the core before the acceptance does.
+// If an executor takes a snapshot and then accepts an operation, the state machine must get the two events in that
+// order. Otherwise it would find the accepted operation missing from the snapshot, and would consider it lost.
 func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}
@@ -56,8 +56,9 @@ func TestExecutorAnswerIsDeliveredAfterOlderSnapshot(t *testing.T) {
 
 func (slowSnapshotExecutor) Forget(context.Context, string) error { return nil }
 
-// The core rebuilds its history from a new executor's snapshot. If an older snapshot followed the answer to a refresh,
-// the history would show monitors that the refresh has canceled, and nothing would start them again.
+// If an executor takes a snapshot and then answers a resource refresh, the state machine must get the two events in
+// that order. Otherwise it would rebuild its history from the outdated snapshot. Monitors that the refresh has
+// canceled would then appear to be running, and would never be restarted.
 func TestRefreshIsAnsweredAfterOlderSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x := slowSnapshotExecutor{arrives: make(chan struct{})}

@@ -92,8 +92,8 @@ func (e *Engine) vouch(x step.Vouch) {
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 
-// releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving. The executor
-// may then disarm the watchdog when it stops. The argument is true if resources may stay active.
+// releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving. The executor may then disarm the
+// watchdog when it stops. The detached argument is true if the node may leave resources running.
 func (e *Engine) releaseSBDWatcher(detached bool) {
 	e.vouching.Lock()
 	defer e.vouching.Unlock()

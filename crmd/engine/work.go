@@ -119,7 +119,8 @@ func (e *Engine) fence(x step.RunFence) {
 	e.post(step.FenceRan{ID: x.Run.ID, Op: x.Run.Op, Err: err})
 }
 
-// recheckFence returns an error if no further agent may be started for a device run.
+// recheckFence asks the state machine whether an order to run a fence device is still valid. If it returns an error,
+// the caller must not start the fence agent.
 func (e *Engine) recheckFence(x step.RunFence) error {
 	withdrawn, err := queryLoop(e.ctx, e, func() error { return e.core.RecheckFence(x) })
 	if withdrawn == nil {

@@ -45,7 +45,8 @@ func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	}
 }
 
-// A resource is started and refreshed. Its probe and its stop then fail. It must still count as active.
+// A resource that was started must still count as active after a refresh, even if the following probe and stop both
+// fail.
 func TestRefreshDoesNotForgetThatResourceWasActive(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An older release merges its results into records written by this release, and leaves the
-// stale annotations in place. If the scheduler trusted those annotations, it would see
-// changed parameters and restart the instance forever.
+// Annotations, the extra attributes that this release adds to an operation record, must be ignored once an older
+// release has updated the record. The older release leaves them unchanged, so they describe an earlier operation. If
+// the scheduler trusted them, it would see changed parameters and restart the instance forever.
 func TestStaleAnnotationsAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {

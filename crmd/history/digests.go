@@ -14,10 +14,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// CompleteDigests adds the digests that depend on the agent's metadata to the records that were built without it, such
-// as those that [Node.Restore] builds. Without a restart digest, any parameter change would restart the resource
-// instead of reloading it. The method updates a record only if its parameter digest matches the parameters that the
-// resource is running with. It returns the records that it has changed.
+// CompleteDigests adds missing digests to the resource's records, and returns the records that it has changed. It
+// updates only records whose parameter digest matches the resource's running parameters.
+//
+// Some digests can be computed only from the agent's metadata, which is not always available when a record is built,
+// for example in [Node.Restore]. Without the restart digest, any parameter change would restart the resource instead
+// of reloading it.
 func (r *Resource) CompleteDigests(meta *Metadata) []*etree.Element {
 	complete := document.New("lrm_rsc_op")
 	setDigests(complete, lrmd.Op{Action: "start", Params: r.Started}, meta)

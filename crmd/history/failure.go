@@ -17,10 +17,12 @@ import (
 
 func (r *Resource) failureID() string { return r.ID + "_last_failure_0" }
 
-// displacedBy returns any extra record that has to be written together with the given one. A resource has only one
-// last_failure record, so a new failure can overwrite that of another monitor. If that monitor is still failing, its
-// failure is copied to the monitor's own record. Otherwise the scheduler might never see it, because the executor does
-// not report the same result twice.
+// displacedBy preserves a monitor failure that the given record is about to overwrite. It returns the extra record to
+// write, if any.
+//
+// A resource has only one last_failure record, so a new failure can overwrite the failure of another monitor. If that
+// monitor is still failing, its failure is copied to the monitor's regular record. Otherwise the scheduler might
+// never see the failure, because the executor does not report the same result twice.
 func (r *Resource) displacedBy(record *etree.Element) []*etree.Element {
 	key := document.Get(r.Records[r.failureID()], "operation_key")
 	if document.ID(record) != r.failureID() || document.Get(record, "operation_key") == key {
@@ -126,9 +128,9 @@ func (n *Node) DropClearedFailures(state *etree.Element) {
 	}
 }
 
-// KeepMonitorFailures restores monitor failures from a node_state element, for the resources that have stayed stopped
-// since they failed. The executor drops such a result when the stop cancels the monitor, but a policy such as
-// on-fail=stop depends on it.
+// KeepMonitorFailures copies monitor failures from a node_state element into the history, for resources that have
+// stayed stopped since they failed. The executor no longer has those failures, because it drops a monitor's result
+// when a stop cancels the monitor. The scheduler still needs them for policies such as on-fail=stop.
 func (n *Node) KeepMonitorFailures(state *etree.Element) {
 	recorded := n.recorded(state)
 	for _, r := range n.resources {

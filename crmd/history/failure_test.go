@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The scheduler takes a probe that reports "not installed" or "invalid parameter" to mean "stopped".
-func TestUnrunnableReloadIsNotRecordedAsProbe(t *testing.T) {
+// A reload that fails with "not installed" or "invalid parameter" must not be recorded as a probe. The scheduler
+// would conclude from a probe with that result that the running resource is stopped.
+func TestRejectedReloadDoesNotMarkResourceAsStopped(t *testing.T) {
 	for _, res := range []lrmd.Result{
 		{ExitCode: outcome.NotInstalled, Status: lrmd.StatusNotInstalled},
 		{ExitCode: outcome.InvalidParam, Status: lrmd.StatusInvalid},
@@ -50,7 +51,7 @@ func TestOverwrittenFailureIsKeptOnlyIfMonitorStillFails(t *testing.T) {
 	}
 }
 
-func TestRestoreDropsOnlyClearedFailures(t *testing.T) {
+func TestRebuiltHistoryOmitsOnlyFailuresThatWereCleanedUp(t *testing.T) {
 	results := []lrmd.Result{resultOfDB("start", 0, 1, 6), resultOfDB("stop", 0, 2, 0)}
 	for name, c := range map[string]struct {
 		recorded      int

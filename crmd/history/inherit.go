@@ -28,7 +28,8 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // annotate adds information for the scheduler to new records, such as the sequence number.
 // Call it before the new records replace the old ones.
 //
-// The last argument is the resource's erased history if no result has replaced it yet, and nil otherwise.
+// If the resource's history was erased and no result has arrived since, the erased argument holds the old history.
+// Otherwise it is nil.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -65,9 +66,9 @@ func (r *Resource) lastRecord() *etree.Element {
 	return r.Records[r.ID+"_last_0"]
 }
 
-// staysPromoted reports whether the record of a result must state that the instance may still be promoted. That is the
-// case if the previous record showed the promoted role and the result does not reveal a role. The role would otherwise
-// be lost, because the new record replaces the previous one.
+// staysPromoted reports whether the promoted role must be carried over from a resource's previous operation record
+// into the record for res. That is necessary if the instance may have been promoted and res does not show its role.
+// The new record replaces the previous one, so the role would otherwise be lost.
 func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":

@@ -22,8 +22,9 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
-// ExpectArrival notes that a live migration to this node has been ordered. The resource is on the [Node.ActiveList]
-// until it has been seen active here. A stop does not remove it, because the resource can arrive after that stop.
+// ExpectArrival notes that a live migration to this node has been ordered. From now on, [Node.ActiveList] includes
+// the resource, although it has not been seen active here yet. Until it has, even a stop does not take it off that
+// list, because the migration can complete after the stop.
 func (n *Node) ExpectArrival(id string) { n.arriving[id] = true }
 
 // ExpectsArrival reports whether a migration to this node was ordered, and the resource has not been seen active since.
@@ -55,7 +56,7 @@ func (n *Node) ActiveList(except ...string) string {
 	return activelist.Format(list)
 }
 
-// Suspect records that a resource may be active, unless this node has a history of it.
+// Suspect records that a resource may be active. It does nothing if this node has operation history for the resource.
 func (n *Node) Suspect(id string) {
 	if n.resources[id] == nil {
 		n.instances.Suspect(id)

@@ -337,9 +337,9 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	n.KeepMonitorFailures(state)
 }
 
-// restoreResult adds an operation result to the history. If an old operation record describes the
-// same execution, restoreResult keeps that record instead of the newly built one. The exception is a record
-// that lacks the promoted role, because an older release loses the role when it records a reload.
+// restoreResult adds an operation result to the history. If an old record describes the same execution, restoreResult
+// keeps that record instead of the newly built one. However, the new record wins if only the new one shows the
+// promoted role, because older releases lose the role when they record a reload.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return

@@ -16,9 +16,9 @@ import (
 // longestTimeoutAttr is the annotation that holds the result of [LongestTimeout], in milliseconds.
 const longestTimeoutAttr = "op-longest-timeout"
 
-// LongestTimeout returns the longest timeout among the one-shot operations that were unfinished on a node when the node
-// wrote the given pending record. It returns 0 if the record has no such value. The node stores the value because a DC
-// cannot compute it: the DC may not know those operations, and their configuration may have changed.
+// LongestTimeout returns the timeout stored in a pending record, or 0 if there is none. When a node writes a pending
+// record, it stores the longest timeout of all its unfinished one-shot operations. The DC cannot compute that value
+// itself, because it may not know those operations, and their configuration may have changed.
 func LongestTimeout(pending *etree.Element) time.Duration {
 	return Millis(status.Annotation(pending, longestTimeoutAttr))
 }

@@ -17,29 +17,32 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The cluster's record that a node was cut off from its disks can be lost, or never be made: the nodes that fenced it
-// may restart, and a fence agent can outlive its controller. The fence device always knows. A node that may have been cut
-// off therefore asks the unfencing devices for its own status, and restores the record if one of them answers "off".
-// If a device gives no answer, the cluster's record stands.
+// This file lets a node find out whether storage fencing has cut it off from its disks. The CIB is not a reliable
+// source for that: the nodes that did the fencing may restart and lose the record, and a fence agent may finish after
+// its controller has died. A node that may have been fenced therefore runs the status action for itself on each
+// device that provides unfencing. If a device answers "off", the node records in the CIB that it is cut off. If a
+// device does not answer, the node relies on the CIB.
 
 const (
 	timerAccess    = "access check"
 	timerLateAgent = "late fence agent"
-	// maxJoinWait is how long the first join waits for the devices. A later answer is still used.
+	// maxJoinWait is how long a controller delays its first join while the fence devices check this node's disk
+	// access. A later answer is still used.
 	maxJoinWait = 10 * time.Second
-	// accessPause is the minimum time between two checks.
+	// accessPause is the minimum time between two checks of this node's disk access.
 	accessPause = time.Second
 )
 
 // An accessCheck tracks whether the unfencing devices give this node access to its disks.
 type accessCheck struct {
 	inDoubt     bool // something may have cut the node off since the last check began
-	isRepeatDue bool // the last check has to be repeated, although nothing has happened since
-	isDeferred  bool // the last check was left out, because the node had no record of an unfencing
+	isRepeatDue bool // a follow-up check is due, although there is no new sign of a fencing
+	isDeferred  bool // the last check was skipped, because the node had no record of being unfenced
 	isLost      bool // a device has answered "off", and the node has not been unfenced since
-	isNews      bool // the cluster did not know that the node was cut off when a device said so
+	isNews      bool // a device answered "off" before the CIB showed the node as cut off
 	hasJoined   bool // this controller has confirmed a join
-	// The unfencing field holds the last unfencing that the CIB has shown, or nil if it is known to be revoked.
+	// The unfencing field holds this node's latest unfencing as seen in the CIB. It is nil if the CIB has since shown
+	// that the node must be unfenced again.
 	unfencing *wire.Unfencing
 	nextAt    time.Duration // the earliest time for the next check
 
@@ -53,8 +56,8 @@ type accessCheck struct {
 // DoubtAccess makes this node ask the unfencing devices whether it still has its disks. Call it if another partition
 // may have fenced this node.
 //
-// An agent that the other partition has started can still act after the check, and no controller may know of it. An
-// unfenced node therefore asks again once that agent has timed out.
+// If this node has been unfenced, it checks a second time after stonith-timeout. A fence agent in the other partition
+// may still be running, unknown to any controller, and may cut the node off after the first check.
 func (l *Node) DoubtAccess() {
 	l.access.inDoubt = true
 	if l.access.hasJoined && l.access.unfencing != nil {
@@ -80,7 +83,8 @@ func (l *Node) checkAccess() {
 	if a.isDeferred && a.unfencing != nil {
 		a.inDoubt = true
 	}
-	// A merge or a late write of the DC can overwrite what this node has recorded.
+	// Check again if a device answered "off" but the CIB shows this node as unfenced. A CIB merge or a late write by
+	// the DC can overwrite the node's record that it is cut off.
 	isUrgent := a.inDoubt || a.isLost && l.isShownUnfenced()
 	if !isUrgent && !a.isRepeatDue || a.awaited > 0 || l.joined == 0 && l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced {
 		return
@@ -91,7 +95,8 @@ func (l *Node) checkAccess() {
 	a.holdsStarts = isUrgent || a.isLost
 	a.inDoubt, a.isRepeatDue, a.isLost = false, false, false
 	if a.isDeferred = a.unfencing == nil && !l.anyActive(); a.isDeferred {
-		return // Nothing starts on the node until it is unfenced, or until a merge brings back a record of that.
+		// No check is needed yet: nothing starts here until an unfencing or a CIB merge marks the node as unfenced.
+		return
 	}
 	a.round, a.joinAt = l.NextToken(), l.Now.Mono+maxJoinWait
 	for _, d := range l.unfencingDevices() {
@@ -125,7 +130,8 @@ func (l *Node) AccessChecked(ev step.AccessChecked) {
 	l.endAccessStep(ev.Token)
 }
 
-// endAccessStep records that an answer or a write of a check has arrived.
+// endAccessStep records that one step of a disk access check has finished. A step is a query to a fence device or a
+// CIB write.
 func (l *Node) endAccessStep(round step.Token) {
 	a := &l.access
 	if round != a.round {
@@ -160,9 +166,12 @@ func (l *Node) rememberUnfencing() {
 	}
 }
 
-// verifiableUnfencing returns the record of this node's unfencing for the DC to restore, or nil. A node loses its
-// transient attributes in a split, and another unfencing would restart its resources. Restoring the record gives the
-// node no disks, so it cannot undo a fencing. If the node has been cut off, its own check revokes the record again.
+// verifiableUnfencing returns this node's unfencing attributes, so that the DC can restore them. It returns nil if
+// the node is not unfenced, or cannot query all of its unfencing devices.
+//
+// A node loses those transient attributes in a network split, and unfencing it again would restart its resources.
+// Restoring the attributes is safe, because that does not grant any disk access. If the node was in fact cut off, it
+// finds out from the devices and marks itself as cut off again.
 func (l *Node) verifiableUnfencing() *wire.Unfencing {
 	cannotAsk := func(d fencing.Device) bool { return !d.HasStatus || d.Banned[l.name] }
 	if a := &l.access; a.unfencing != nil && !a.isLost && !slices.ContainsFunc(l.unfencingDevices(), cannotAsk) {
@@ -183,8 +192,9 @@ func (l *Node) isShownUnfenced() bool {
 	return !slices.Contains([]string{"", "0"}, l.Seen.Attr(l.uuid, "#node-unfenced"))
 }
 
-// joinAwaitsAccess reports whether this controller's first join has to wait for the running check. The DC would
-// otherwise unfence the node under the resources that an earlier controller has left running.
+// joinAwaitsAccess reports whether this controller must delay its first join until the disk access check has
+// finished. Otherwise the DC could unfence the node while resources from an earlier controller are still running on
+// it.
 func (l *Node) joinAwaitsAccess() bool {
 	a := &l.access
 	return !a.hasJoined && a.awaited > 0 && l.Now.Mono < a.joinAt && (l.hasStrays() || !l.isShownUnfenced())

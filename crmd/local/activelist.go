@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// unconfigured returns those of the given resources that are not in the configuration. An administrator who cleans up
-// such a resource, usually in maintenance mode, asks the cluster to forget it and leave it running. If the history is
-// lost in any other way, the resource stays on the list of active resources and is stopped.
+// unconfigured returns the IDs in ids whose resources are no longer configured. A cleanup of a deleted resource,
+// usually in maintenance mode, means that the cluster should forget the resource and leave it running. By contrast, a
+// deleted resource that loses its history in any other way still counts as active and is stopped.
 func (l *machine) unconfigured(ids []string) []string {
 	if l.Root == nil {
 		return nil

@@ -16,13 +16,13 @@ import (
 const (
 	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
 	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
-	// messagingTimeout is how long the node waits for its messaging daemon to return. It is shorter than
-	// link.RestartGrace (1.1 s), which is how long the other nodes wait for the daemon while this node's kernel refuses
-	// their packets. After that time, they expect this node to be stopping its resources.
+	// messagingTimeout is how long the node waits for its messaging daemon to restart before it stops its resources.
+	// It must be shorter than link.RestartGrace (1.1 s). The other nodes wait that long when they find the daemon's
+	// port closed, and then assume that this node is stopping its resources.
 	messagingTimeout = 950 * time.Millisecond
 )
 
-// GroupLost handles the loss of the connection to the messaging daemon, which usually returns at once.
+// GroupLost handles the loss of the connection to the messaging daemon. Usually the daemon is only restarting.
 func (l *Node) GroupLost() {
 	l.forgetEchoes()
 	if l.isShuttingDown() {
@@ -47,8 +47,9 @@ func (l *Node) onMessagingTimeout() {
 	l.stopAll()
 }
 
-// GroupJoined ends the mode in which the node stops its resources without a DC, once the controller is in the process
-// group and has a view of the ring. The mode continues if the node is shutting down, withdrawing or fenced.
+// GroupJoined returns the node to normal operation if it was stopping its resources without a DC. This requires that
+// the controller is back in the process group and has a view of the ring. A node keeps stopping its resources if it
+// is shutting down, has been fenced, or has an unusable CIB daemon.
 func (l *Node) GroupJoined() {
 	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false
@@ -62,8 +63,8 @@ func (l *Node) GroupJoined() {
 // partition will start them. The DC of this partition plans the same stops, but waiting for its
 // plan would delay recovery on the other nodes.
 //
-// If all absent nodes have shut down, there is no other partition. The stops are then left to the DC, which also keeps
-// the orders between resources on different nodes.
+// If all absent nodes have shut down, there is no other partition. QuorumLost then leaves the stops to the DC, which
+// can also honor ordering constraints between resources on different nodes.
 func (l *Node) QuorumLost() {
 	if l.leaving || l.alone || !l.stopsWithoutQuorum() || !l.anyActive() || l.isQuorumDown() {
 		return
@@ -100,7 +101,7 @@ func (l *Node) shutDownAlone() {
 // constraints that involve other nodes.
 type dcWait struct {
 	hadDC bool          // the node had a DC after the previous event
-	until time.Duration // when the wait since the last loss of a DC ends
+	until time.Duration // when the node stops waiting for a new DC
 }
 
 func (l *Node) hasDC() bool { return l.DC != (messaging.MemberID{}) && l.joined > 0 }

@@ -14,13 +14,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A live migration can bring a resource to a node before that node has run any action, and the node's CIB may be too
-// old to show the migration. If live migration is enabled, a node therefore can never be sure that it is idle. The
-// other nodes treat it as fenced once they have waited for its watchdog, so it must always handle its watchdog as if it
-// were running resources.
+// A node can never be sure that it runs nothing if live migration is enabled. A migration can bring a resource to the
+// node before the node has run any action, and the node's CIB may be too old to show the migration. Such a node must
+// therefore always let its watchdog reset it as if it were running resources, because the other nodes consider it
+// fenced once they have waited for the watchdog's timeout.
 
 // noteMigratableResources sets the resourcesMigrate flag if any resource has allow-migrate enabled. The flag is never
-// cleared, because the setting may be removed in the middle of a migration, or in a partition without quorum.
+// cleared, because a resource can still arrive after allow-migrate was removed. A migration may already be running,
+// or the change may have been made without quorum, unseen by the other nodes.
 func (l *Node) noteMigratableResources() {
 	for pair := range document.All(document.Child(l.Root, "configuration"), "nvpair") {
 		if document.Get(pair, "name") == "allow-migrate" && value.True(document.Get(pair, "value")) {
@@ -30,9 +31,9 @@ func (l *Node) noteMigratableResources() {
 	}
 }
 
-// noteMigrationOrder prepares for a migration to this node, or to a remote node whose connection runs here. Call it for
-// every action, whichever node is to run it. Remote connection resources are ignored, because they arrive only through
-// an action on this node.
+// noteMigrationOrder prepares for an incoming live migration. It looks for a migrate_to action whose target is this
+// node, or a remote node whose connection runs here. Call it for every action that the DC sends to any node. Remote
+// connection resources are ignored, because they cannot become active here until this node runs an action itself.
 func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	a := &m.Action
 	if a.Operation != "migrate_to" || a.OfConnection() {
@@ -64,9 +65,10 @@ func (l *Node) mayMissArrival() bool {
 	return l.watchdog.resourcesMigrate && (l.wantedTimeout() > 0 || l.watchdog.armed > 0) && !l.isQuorumDown()
 }
 
-// isQuorumDown reports whether quorum is lost and all absent nodes have shut down or been fenced. No other partition
-// can then be waiting for this node's watchdog. This case is recognized so that the last nodes are not reset when a
-// cluster is stopped one node at a time. A node that only the CIB lists is ignored, unless it is known to have joined.
+// isQuorumDown reports whether quorum is lost only because the absent nodes have all shut down or been fenced. In
+// that case there is no other partition that expects this node's watchdog to fire. Without this check, the last nodes
+// would be reset when a cluster is stopped one node at a time. An absent node counts only if it is in the nodelist or
+// is known to have joined the cluster.
 func (l *Node) isQuorumDown() bool {
 	counts := func(n *peer.Node) bool { return n.Configured || l.hasJoined(n) }
 	return l.isConnected() && !l.Quorum.Quorate && !slices.ContainsFunc(l.possibleRivals(), counts)

@@ -32,25 +32,27 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
-// voteWait is how long a fence device waits for the vote of a target that has just returned.
+// voteWait is how long fencing is delayed when its target has just returned, so that the target's controller has time
+// to vote in the DC election.
 const voteWait = time.Second
 
-// mayHaveReturned reports whether an order applies only to an absent target, and that target has a controller that has
-// not voted yet. A node that was paused can read such an order together with the target's return.
+// mayHaveReturned reports whether a fencing order may be obsolete because its target is rejoining. That is the case
+// if the order is valid only while the target is absent, and the target's controller is back but has not voted in the
+// DC election yet. If this node was paused, it can receive the order and the target's return at the same time.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)
 	return run.IfAbsent && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
-// whyOutOfReach returns why this partition may not run a fence device for lack of quorum, or "" if it may. Even without
-// quorum, a partition may complete a fencing level that has begun, or serve a client on one of its own nodes.
+// whyOutOfReach returns a reason if a lack of quorum forbids running a fence device, and "" otherwise. No quorum is
+// needed to complete a fencing level that has begun, or for a fencing that a client in this partition has requested.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)
 		return n != nil && n.Ring
 	}
-	// An order with a boot ID is for the first device of a fencing level. The order for a first device may also lack
-	// the boot ID, so check this node's record of the fencing operation too.
+	// Find out whether this is the first device of a fencing level. Only the order for a first device has a boot ID.
+	// It does not always have one, so also check this node's record of the fencing operation.
 	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op)
 	if run.Action == "on" || !begins || l.Fences.ClientAsks(run.Target, isHere) {
 		return ""

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// probeUnmanagedContainers probes those of the refreshed resources that are unmanaged containers of connected guests.
-// An administrator may have moved such a container. The scheduler does not probe it here, because a refresh keeps its
-// history; see [machine.keepsRemoteOnline].
+// probeUnmanagedContainers probes each refreshed resource that is the unmanaged container of a connected guest node.
+// The probe is needed because an administrator may have moved the container by hand. The scheduler will not order
+// that probe on this node, because a refresh does not erase the container's history; see [machine.keepsRemoteOnline].
 func (l *machine) probeUnmanagedContainers(refreshed []string) {
 	containers := slices.DeleteFunc(slices.Clone(refreshed), func(rsc string) bool {
 		r := l.history.Resource(rsc)

@@ -19,7 +19,8 @@ import (
 // or a retracted self-fencing record. After each change of the ring, the DC therefore asks its CIB daemon whether the
 // CIB is current. So does every controller that relies on self-fencing records (see selffence.go).
 
-// whyOutdated is the reason for a failed fencing while [Node.mayLackWrites] is true.
+// whyOutdated is the error text for a fencing that fails because this node's CIB may be out of date. See
+// [Node.mayLackWrites].
 const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes in the ring"
 
 const (

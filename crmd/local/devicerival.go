@@ -11,15 +11,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// mayHaveDeviceRival reports whether a quorum device could give quorum to a partition in which no node has this node's
-// latest CIB writes. Such a partition would rely on an old copy of this node's self-fencing record (see selffence.go).
-// This node must then stay able to fence itself even after it has retracted the record.
+// mayHaveDeviceRival reports whether the quorum device could give quorum to another partition that has missed this
+// node's latest CIB writes. If so, this node must remain able to reset itself even after it has retracted its
+// self-fencing record (see selffence.go). The other partition might not see the retraction, and would still expect
+// the reset.
 func (l *Node) mayHaveDeviceRival() bool {
 	q := &l.Quorum
 	if !slices.Contains(q.Flags, "Qdevice") {
 		return false
 	}
-	var unavailable uint32 // the votes that such a partition cannot get
+	var unavailable uint32 // the votes that the other partition cannot get
 	for _, n := range q.Nodes {
 		if !l.mayJoinDeviceRival(n) {
 			unavailable += n.Votes
@@ -30,12 +31,12 @@ func (l *Node) mayHaveDeviceRival() bool {
 
 // mayJoinDeviceRival reports whether a node could miss this node's CIB writes and still be part of a quorum.
 //
-// The result is true for a fenced node, because it may boot by itself, or may have been idle and never been reset. It
-// is also true for a ring member whose CIB daemon may not be running.
+// A fenced node could do so, because it may be running: it may have rebooted, or it may have been idle, so that its
+// watchdog never reset it. A ring member could also miss writes if its CIB daemon is not running.
 //
-// The result is false for a node that left cleanly. Otherwise the last node would be reset whenever a cluster is
-// stopped in maintenance mode. With wait_for_all, it is also false for a node outside the ring, which cannot regain
-// quorum alone. That exception does not cover ring members, because they may keep the quorum that they have.
+// A node that left cleanly is not counted. Otherwise the last node would be reset whenever a cluster is stopped in
+// maintenance mode. With wait_for_all, a node outside the ring is not counted either, because it cannot regain quorum
+// alone. Ring members already have quorum and may keep it, so wait_for_all makes no difference for them.
 func (l *Node) mayJoinDeviceRival(n messaging.Node) bool {
 	p := l.Peers.Find(n.ID)
 	switch {

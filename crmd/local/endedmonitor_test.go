@@ -23,7 +23,8 @@ const monitoredConfig = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_co
 <op id="m" name="monitor" interval="10s" on-fail="%s"/></operations></primitive></resources><constraints/></configuration>
 <status><node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// monitorEndings has the ways in which a monitor can lose its regular record while its resource keeps running.
+// monitorEndings lists the ways in which a recurring monitor can end while its resource keeps running. Each of them
+// deletes or overwrites the monitor's operation record.
 var monitorEndings = map[string]func(*Node){
 	"canceled": func(l *Node) {
 		l.invokeCancel(&graph.Action{Primitive: &graph.Primitive{ID: "fs"}, Attributes: []graph.Attr{
@@ -105,9 +106,10 @@ func TestCancelMarksFailureRecordAsCanceled(t *testing.T) {
 	}
 }
 
-// Canceling a monitor marks its failure record as canceled. The CIB merges a new failure into that record, so the mark
-// remains. The scheduler must still see the new failure and a running monitor.
-func TestNewFailureDoesNotCountAsCanceled(t *testing.T) {
+// If a failed monitor is canceled, restarted and fails again, the scheduler must see a new failure of a running
+// monitor. The difficulty is that the CIB merges the new failure into the old failure record, which is still marked
+// as canceled.
+func TestSchedulerSeesNewFailureOfRestartedMonitor(t *testing.T) {
 	l := nodeWithMonitorResults(t, "restart", outcome.GenericError, outcome.OK)
 	monitorEndings["canceled"](l)
 	merged := l.history.Resource("fs").Records["fs_last_failure_0"]

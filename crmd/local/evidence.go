@@ -32,8 +32,8 @@ const (
 
 var methods = []method{byWatchdog, bySBD}
 
-// These are the values of a self-fencing record. Instead of recordSet, a record for a watchdog can have a duration.
-// That duration is how long the node may keep running after the other nodes last heard from it.
+// These are the values of a self-fencing record. For a watchdog, the value can be a duration instead of "true". The
+// duration is how long the node may keep running after the other nodes last heard from it.
 const (
 	recordSet       = "true"
 	recordRetracted = "false"
@@ -113,12 +113,14 @@ func (l *Node) evidence(m method, uuid string) string {
 	return cmp.Or(l.storedRecord(m, uuid), l.reportedRecord(m, uuid))
 }
 
-// checkSelfFencing returns an error unless there is evidence that node n fences itself by method m. The node's
-// self-fencing record is ignored in two cases. One is that the node_state element contradicts the record, which may
-// have been restored from an old backup. The other is that the node has left cleanly with active resources.
+// checkSelfFencing returns an error unless there is evidence that node n resets itself by method m. The usual
+// evidence is the node's self-fencing record. The record is not trusted if the node_state element contradicts it,
+// because the record may come from an old backup. Nor is it trusted if the node has shut down cleanly and left
+// resources running.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
-		// The node may have been removed from the nodelist, and may still compute its quorum from the old nodelist.
+		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
+		// keep feeding its watchdog.
 		return notInNodelist(n.Name)
 	}
 	reported := l.reportedRecord(m, n.UUID())
@@ -141,10 +143,9 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
 }
 
-// isWaitingToArm reports whether a node has not tried to arm its watchdog and runs nothing. That is the state of a node
-// that has not had quorum yet, or that joined while the configuration was empty. The self-fencing record of such a node
-// stays valid although its watchdog is not armed. The record promises only that the node runs no resources without the
-// watchdog.
+// isWaitingToArm reports whether a node runs no resources and has not tried to arm its watchdog yet. This happens if
+// the node has never had quorum, or joined while the configuration was empty. The node's self-fencing record is still
+// valid, because the record promises only that the watchdog is armed whenever the node runs resources.
 func (l *Node) isWaitingToArm(uuid string) bool {
 	return document.Get(l.NodeState(uuid), fencing.WatchdogNote) == "" && !l.Runs(uuid) && !l.IsMigrationTarget(uuid)
 }
@@ -163,9 +164,8 @@ func (l *Node) hasLeftResourcesBehind(n *peer.Node) bool {
 	return detached && l.Runs(n.UUID()) || (detached || r.ExpectedDown() && !r.IsFenced()) && l.IsMigrationTarget(n.UUID())
 }
 
-// hasCurrentRecords reports whether the self-fencing records in this node's CIB are recent enough to decide the result
-// of the device run f. They may be out of date if the target retracted its record while this node's CIB daemon was down
-// or hung.
+// hasCurrentRecords reports whether this node's CIB is recent enough to tell whether the target of fencing order f
+// resets itself. The target may have retracted its self-fencing record while this node's CIB daemon was down or hung.
 func (l *Node) hasCurrentRecords(f *wire.FenceRun) bool {
 	return !l.Stale && l.hasConfigurationOf(f) && !l.mayLackWrites()
 }

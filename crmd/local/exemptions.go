@@ -28,9 +28,9 @@ const (
 	exemptUnmanaged
 )
 
-// findExemptions determines which resources keep running when this node stops its resources
-// without a DC. It reads the configuration as the scheduler does. During an outage of the CIB daemon, the DC's
-// report takes precedence over this node's outdated copy.
+// findExemptions determines which resources keep running when this node stops its resources without a DC. It reads
+// the configuration as the scheduler does. While the local CIB daemon is down, the DC tells this node which resources
+// are managed, and that overrides this node's outdated copy of the CIB.
 func (l *Node) findExemptions() {
 	l.exemptions = map[string]exemption{}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
@@ -116,8 +116,9 @@ func (l *Node) needsQuorum(rsc string) bool {
 	return conf != nil && !runsWithoutQuorum(conf)
 }
 
-// findPrerequisites returns the operation keys of the actions that must precede the required stops. Those actions run
-// even if their resources need no quorum, because a resource must stop before the resources that it depends on.
+// findPrerequisites returns the operation keys of the actions that ordering constraints place before the stops that
+// this node must run. For example, a resource that needs no quorum must still be stopped first if it depends on a
+// resource that is being stopped.
 func (l *Node) findPrerequisites(host selfstop.Node) map[string]bool {
 	needsNoQuorum := func(r selfstop.Resource) bool { return l.exemptions[r.ID] == exemptUntilShutdown && !l.mustStop(r.ID) }
 	if !slices.ContainsFunc(host.Active, needsNoQuorum) {

@@ -27,7 +27,7 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 		return
 	}
 	if f.Action != "on" && strings.EqualFold(f.Target, l.name) && l.CutsOff(f.Device) {
-		l.DoubtAccess() // The agent may act even if the operation fails.
+		l.DoubtAccess() // The fence agent may cut off this node even if the fencing is reported as failed.
 	}
 	if l.deferUntilConfigured(from, f) {
 		return
@@ -65,9 +65,9 @@ func (l *Node) OnFenceRecall(from messaging.MemberID, r *wire.FenceRecall) {
 	}
 }
 
-// bootToReport returns the target's boot ID for the report of a device run that begins now; see [fencing.RunReport]. It
-// returns "" unless this node has joined a partition with quorum. Only then is it certain that no other partition can
-// start resources on the target without fencing this node first.
+// bootToReport returns the target's boot ID, to be reported with the result of a fence agent that starts now; see
+// [fencing.RunReport]. It returns "" unless this node has joined a partition with quorum. Otherwise another partition
+// could start resources on the target without fencing this node first.
 func (l *Node) bootToReport(target string) string {
 	n := l.Peers.ByName(target)
 	if n == nil || !l.HasCurrentQuorum() || l.joined == 0 {
@@ -116,7 +116,8 @@ func (l *Node) runDelayed() {
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
 			if d.unfences() {
-				run.Timeout -= l.Now.Mono - d.due // The other nodes may have started counting when they acknowledged.
+				// The other nodes may count the timeout from when they acknowledged the order.
+				run.Timeout -= l.Now.Mono - d.due
 			} else if d.action.Device.Unfences {
 				l.cutOffTargets[run.ID] = run.Target
 			}
@@ -130,7 +131,7 @@ func (l *Node) runDelayed() {
 	}
 }
 
-// RecheckFence returns an error if the order for a device run that has begun is no longer valid.
+// RecheckFence returns an error if a fencing order has become invalid since this node began to execute it.
 func (l *Node) RecheckFence(a step.RunFence) error {
 	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a)); why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
@@ -138,8 +139,9 @@ func (l *Node) RecheckFence(a step.RunFence) error {
 	return nil
 }
 
-// whyReconfigured returns a reason not to fence with a device that has been changed, stopped or deleted since the
-// order, or "" otherwise. With its earlier parameters, the device could switch off another machine and report success.
+// whyReconfigured returns a reason to cancel a fencing if its device was changed, stopped or deleted after the DC
+// sent the order. Otherwise it returns "". With outdated parameters, the device could switch off the wrong machine
+// and report success.
 func (l *Node) whyReconfigured(a step.RunFence) string {
 	isSame := func(d fencing.Device) bool {
 		return d.ID == a.Device.ID && d.Agent == a.Device.Agent && maps.Equal(d.Params, a.Device.Params)
@@ -246,9 +248,12 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the cluster stack was restarted while resources kept running, and they are not probed yet"
 
-// OnListedAsCutOff calls [Node.OnCutOff] when a peer lists this node as cut off, unless the peer has learned that from
-// this node's own check. A device's answer does not prove that the node was fenced, because an administrator may have
-// cleared the reservations. The DC then probes the node's resources, and does not unfence it while they are active.
+// OnListedAsCutOff handles a peer's report that this node was cut off from its disks. It normally calls
+// [Node.OnCutOff], which may reset the machine.
+//
+// It ignores the report if the peer only repeats what this node has found out by querying a fence device. A status of
+// "off" does not prove that the node was fenced, because an administrator may have cleared the disk reservations. In
+// that case the DC probes the node's resources, and does not unfence the node while they are active.
 func (l *Node) OnListedAsCutOff() {
 	if !l.access.isNews {
 		l.OnCutOff()

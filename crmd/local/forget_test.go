@@ -55,7 +55,7 @@ func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.invokeOp(stopOfFS)
 	l.Answered(takeRequests(l)[0].Token, 1, nil)
-	// The connection to the executor breaks, and a refresh cancels the queued stop before it is reestablished.
+	// While the controller is not receiving the executor's results, a refresh cancels the queued stop.
 	l.eraseHistory("fs", func(cib.Version, error) {})
 	l.Answered(l.Take()[0].(step.ForgetRsc).Token, 0, nil)
 	l.Take()
@@ -70,8 +70,9 @@ func TestCanceledOperationDoesNotStayPending(t *testing.T) {
 	}
 }
 
-// A stop is repeated because its result was lost. The second attempt finishes so quickly that its result is in the new
-// executor's snapshot. That snapshot arrives before the executor has acknowledged the request.
+// A fast operation's result can arrive, in a restarted executor's snapshot, before the executor has acknowledged the
+// request. The controller must record the result under the original transition key and consider the operation
+// finished. This must also work for an operation that is repeated because its first result was lost.
 func TestResultMayArriveBeforeAcknowledgement(t *testing.T) {
 	for name, repeated := range map[string]bool{"first attempt": false, "repetition": true} {
 		l := nodeRunning(t, orderedConfig)

@@ -54,8 +54,8 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	own := l.operationParams(op)
 	maps.DeleteFunc(addressed.Params, func(_, value string) bool { return secret.IsPlaceholder(value) })
 	for name, value := range op.Params {
-		// If a parameter was a secret at the start, use its current value, because the secret may have been deleted
-		// since. Only a stop can run with a missing secret.
+		// If a parameter referred to a secret when the resource was started, use the currently configured value
+		// instead. The secret may have been deleted since, and only a stop can run with a missing secret.
 		if _, isOwn := own[name]; isOwn || secret.IsPlaceholder(i.Params[name]) {
 			addressed.Params[name] = value
 		}

@@ -57,10 +57,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 	}
 }
 
-// runsUnseenOp reports whether a remote node is still running an operation of the resource from before this node
-// connected to it. The DC may not have known of that operation when it planned the next action. The next action must
-// not be submitted: it would time out in the executor's queue, and its pending record would hide the running operation
-// from the scheduler.
+// runsUnseenOp reports whether a remote node is still running an operation for rsc that began before this node
+// connected. If so, the caller must not submit another action for the resource, because the DC may have planned it
+// without knowing of that operation. The action would time out in the executor's queue, and its pending record would
+// hide the running operation from the scheduler.
 func (l *machine) runsUnseenOp(rsc string) bool {
 	return l.on != 0 && l.lastRequested[rsc] == "" && len(l.runningOps(rsc)) > 0
 }
@@ -162,7 +162,8 @@ func (l *machine) erase(forget step.ForgetRsc, then func(cib.Version, error)) {
 // result. That DC would record a timeout, and a stop that times out gets the node fenced. A DC that has already seen
 // the result ignores the notice.
 //
-// No notice is sent for a migrate_to, because the record of its timeout makes the scheduler check the target node.
+// The DC is not notified if the last operation was a migrate_to. In that case a recorded timeout is useful, because
+// it makes the scheduler check the migration's target node.
 func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, error)) func(cib.Version, error) {
 	if r == nil {
 		return then

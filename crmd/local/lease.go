@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node's quorum view does not prove that the other nodes hear it. Behind a one-way link,
-// the view stays quorate for several token timeouts after the others have formed a ring
-// without the node. The node therefore sends echo requests through the ring, and feeds its
-// watchdog only under a lease that those echoes renew.
+// This file implements the watchdog lease. A node may feed its watchdog only while it has recent proof that the other
+// nodes receive its messages. Quorum is no such proof: if a link fails in one direction, the node still sees quorum
+// for several token timeouts after the others have formed a ring without it. The node therefore sends itself messages
+// through the ring, called echo requests, and their return renews the lease.
 //
 // One echo proves only that this node held the token. The node therefore sends a second
 // request after the first echo. The second echo proves that the token has visited every
@@ -31,15 +31,15 @@ type lease struct {
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
-	// sentLimit, echoedLimit and limit hold the lease length that the CIB recorded for this node (see recordedLease) at
-	// the times sentAt, echoedAt and from, respectively. A recorded length takes effect only after later echoes have
-	// proved that the other members have received the CIB change too.
+	// sentLimit, echoedLimit and limit hold this node's lease length as the CIB showed it (see recordedLease) at
+	// three times: when the latest echo request was sent, when the previous one was sent, and when the lease began. A
+	// new length passes through the three fields in turn. It thus takes effect only after echoes have proved that the
+	// other members have received the CIB change too.
 	sentLimit, echoedLimit, limit time.Duration
 }
 
-// leaseLength returns how long an echo is trusted. When the ring loses a node, it delivers
-// no messages until it has formed again. The lease of a healthy node has to outlast that
-// pause.
+// leaseLength returns how long a watchdog lease lasts without renewal. When the ring loses a node, it delivers no
+// messages until it has formed again. The lease of a healthy node has to outlast that pause.
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + minLease }
 
 // minLease is the part of every lease that does not depend on the ring's timeouts.

@@ -120,19 +120,23 @@ func (l *Node) continueDeparture() {
 	l.Input(fsa.InTerminate, d.why)
 }
 
-// mayMissArrivalWithSBD reports whether a resource could migrate to this node unnoticed while another partition may
-// fence this node with an SBD poison pill. That partition would not see this node leave, so the node must keep watching
-// the SBD disks. The result is false if this controller has never held a watchdog lease. It has then never been in a
-// ring with quorum, so no migration to this node can have been planned.
+// mayMissArrivalWithSBD reports whether this node must keep watching the SBD disks after it leaves, because of a
+// possible live migration. A resource could migrate here unnoticed, and another partition that has not seen this node
+// leave would rely on a poison pill to stop that resource.
+//
+// The result is false if this controller has never held a watchdog lease. It has then never been in a ring with
+// quorum, so no migration to this node can have been planned.
 func (l *Node) mayMissArrivalWithSBD() bool {
 	unseen := !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)
 }
 
-// hasOutlastedPeers reports whether this node may be unable to retract its records only because other nodes left
-// cleanly. That happens to the last nodes when a cluster is stopped one node at a time. They lose quorum, or keep it
-// through the votes of stopped nodes, without whose replicas the CIB may refuse changes. The CIB is consulted too,
-// because a node may have been lost before this controller started.
+// hasOutlastedPeers reports whether this is one of the last nodes of a cluster that is being stopped cleanly, one
+// node at a time. Such a node may be unable to retract its self-fencing records. Either it has lost quorum, or the
+// stopped nodes still vote but run no CIB replicas, so the CIB may refuse changes.
+//
+// The result is false if any node was lost rather than stopped. That may have happened before this controller
+// started, so the method also checks the CIB.
 func (l *Node) hasOutlastedPeers() bool {
 	onlyVotes := func(n *peer.Node) bool { return n.Ring && !n.Online() }
 	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival()

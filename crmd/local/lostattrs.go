@@ -12,13 +12,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The CIB daemons restore the transient attributes of cluster nodes after the status section was lost. A
-// remote node has no such daemon, so the holder of its connection restores them. Otherwise its resources
-// would be demoted or stopped for lack of a promotion score or pingd. An open session shows that the
-// remote node has not rebooted since the attributes were set.
+// This file restores transient attributes after the CIB's status section was lost. A cluster node's CIB daemon
+// normally does that, but a remote node has no CIB daemon, so the node that holds the connection does it instead.
+// Otherwise the remote node's resources would be demoted or stopped for lack of a promotion score or pingd attribute.
+// The old values are still valid as long as the session has stayed open, because the remote node cannot have
+// rebooted.
 
-// KeepRemoteAttrs is called with the former CIB after that CIB was replaced. It remembers the attributes
-// of each connected remote node whose membership the new CIB has never recorded.
+// KeepRemoteAttrs saves the transient attributes of connected remote nodes, so that they can be restored. Call it
+// with the old CIB after the CIB was replaced. It skips a node if the new CIB has a membership state for that node.
 func (l *Node) KeepRemoteAttrs(former *etree.Element) {
 	for name, r := range l.remotes {
 		state := document.ChildWith(document.Child(former, "status"), "node_state", "id", name)
@@ -42,13 +43,14 @@ func (l *Node) addLostAttrs(r *remote, update *etree.Element) {
 	update.AddChild(missingAttrs(lost, state))
 }
 
-// RestoreOwnAttrs is called with the former CIB when the local CIB daemon has returned. If the status section was lost,
-// it restores this node's attributes. The daemon cannot do that after a long outage, because it does not know that the
-// node has stayed in the cluster meanwhile.
+// RestoreOwnAttrs restores this node's transient attributes if the status section was lost while the local CIB daemon
+// was down. Call it with the old CIB when the daemon is back. After a long outage, the daemon cannot restore the
+// attributes itself, because it does not know that the node has stayed in the cluster.
 func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	sets := document.Child(document.ChildWith(document.Child(former, "status"), "node_state", "id", l.uuid), "transient_attributes")
 	state := l.NodeState(l.uuid)
-	// Writes that waited for the daemon may already have recreated the node's state, but not its boot ID.
+	// Detect the loss by the missing boot ID, because queued writes may already have recreated the node_state
+	// element.
 	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == "" && document.Get(l.Root, "dc-uuid") == ""
 	if sets == nil || !wasLost || l.leaving || l.fenced {
 		return
@@ -58,8 +60,8 @@ func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	l.ownWrite(statusUpdate(update), nil)
 }
 
-// missingAttrs removes from a transient_attributes element those attributes that a node_state already has or that the
-// cluster sets, and returns the element.
+// missingAttrs reduces a saved transient_attributes element to the attributes that should be restored, and returns
+// the element. It drops those that the given node_state already has, and those that the cluster itself sets.
 func missingAttrs(lost, state *etree.Element) *etree.Element {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
@@ -75,8 +77,8 @@ func missingAttrs(lost, state *etree.Element) *etree.Element {
 	return lost
 }
 
-// isSetByCluster reports whether an attribute is a request or a record of the cluster, which may have
-// ended since it was last seen.
+// isSetByCluster reports whether the cluster itself manages an attribute, such as a shutdown request or an unfencing
+// time. A saved value of such an attribute may no longer apply.
 func isSetByCluster(name string) bool {
 	return name == "terminate" || name == "shutdown" || strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
 }

@@ -174,7 +174,8 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 			// This node left while resources were active, and the new history does not show them until they are probed.
 			// Mark the node as an expected member, so that it is fenced if it is lost before its join completes.
 			document.Set(state, "expected", "member")
-			// The executor's journal may not name those resources. Release 70c3bf3 empties it when the stack stops.
+			// Take the active resources from the CIB, because the executor's journal may not list them. The older
+			// release 70c3bf3 empties the journal when the cluster stack stops.
 			for id := range l.shownAsActive() {
 				l.history.Suspect(id)
 			}

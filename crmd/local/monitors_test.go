@@ -20,8 +20,8 @@ func monitorOfFS() lrmd.Op {
 	return op
 }
 
-// The request for the monitor reaches the new executor only after its snapshot. A monitor that outlived the stop would
-// report the stopped resource as failed.
+// A stop must cancel a monitor that was submitted while the executor restarted, although the monitor is missing from
+// the new executor's snapshot. If the monitor kept running, it would report the stopped resource as failed.
 func TestStopCancelsMonitorThatWasSubmittedAcrossRestart(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	started := []lrmd.Result{{Op: startOfFS, CallID: 1}}

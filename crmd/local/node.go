@@ -51,7 +51,7 @@ type Node struct {
 	alone                   bool          // this node stops its resources without a DC
 	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC
 	withdrawing             bool          // this node stops its resources because its CIB daemon is unusable
-	departure               *departure    // set while a clean exit waits for the self-fencing records
+	departure               *departure    // set while a clean exit waits for the self-fencing records to be retracted
 	dcWait                  dcWait
 	selfStop                selfStop
 	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
@@ -63,8 +63,8 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
-	// An earlier controller that left the watchdog armed may have retracted its self-fencing record only in this
-	// node's CIB. The other nodes would then still rely on the watchdog.
+	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
+	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.
 	l.records.reliedOn[byWatchdog] = c.Cfg.Lease != step.Lease{}
 	l.lease, l.watchdog.leftArmed = inheritLease(c.Cfg.Lease), c.Cfg.Lease.Timeout
 	l.access.inDoubt = true      // The node may have been cut off before this controller started.
@@ -139,10 +139,10 @@ func (l *Node) Configured() {
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {
-		// The previous controller may have been killed with the watchdog armed. Its stored lease then has the
-		// watchdog's timeout. If that controller ran an older release or could not store its lease, take the timeout
-		// from the CIB. The CIB's value could date from before a reboot, so it is discarded if the first attempt to
-		// feed the watchdog fails.
+		// Take over the watchdog if the previous controller was killed with it armed. The timeout comes from that
+		// controller's stored lease. If there is none, because the controller ran an older release or could not store
+		// it, the timeout comes from the CIB. The CIB's value could date from before a reboot, so it is discarded if
+		// the first attempt to feed the watchdog fails.
 		w.armed, w.leftArmed = cmp.Or(w.leftArmed, fencing.Armed(l.NodeState(l.uuid))), 0
 		w.fedAt = l.Now.Mono - w.armed - maxResetDelay
 		w.inherited = w.armed > 0
@@ -187,7 +187,7 @@ func (l *Node) Timer(name string) {
 	case timerRecords:
 		l.records.timerSet = false
 		l.SyncRecords()
-	case timerCIBCheck, timerAccess: // Proceed does the work.
+	case timerCIBCheck, timerAccess: // These checks run in [Node.Proceed].
 	case timerLateAgent:
 		l.access.isRepeatDue = true
 	case timerVouch:

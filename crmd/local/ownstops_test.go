@@ -20,7 +20,8 @@ func withMeta(config, name, value string) string {
 	return strings.Replace(config, app, app+`<meta_attributes id="m"><nvpair id="m1" name="`+name+`" value="`+value+`"/></meta_attributes>`, 1)
 }
 
-// The resource "app" needs no quorum, but "fs" and "log" do. Only the order with "fs" is mandatory.
+// After a loss of quorum, "app" must stop before "fs" if the ordering between them is mandatory, although "app"
+// itself needs no quorum. If the ordering is optional, "app" must keep running.
 func TestQuorumLossRespectsMandatoryOrdering(t *testing.T) {
 	free := withMeta(orderedConfig, "requires", "nothing")
 	for name, tc := range map[string]struct {
@@ -55,7 +56,8 @@ func TestQuorumLossSparesNewlyProbedUnmanagedResource(t *testing.T) {
 	}
 }
 
-// A refresh cancels the operations of a resource that are still queued in the executor.
+// A refresh cancels a stop that is still queued in the executor. A node that is stopping its resources without a DC
+// must then submit that stop again.
 func TestStopWithoutDCIsRepeatedAfterRefresh(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	l.Now.Wall = time.Unix(1600000000, 0)
@@ -72,8 +74,9 @@ func TestStopWithoutDCIsRepeatedAfterRefresh(t *testing.T) {
 	}
 }
 
-// The stop has to wait in the executor until a notification from the former DC has ended.
-func TestStopWithoutDCMayWaitForNotification(t *testing.T) {
+// A node that shuts down without a DC must not give up on a stop that is only queued in the executor behind a slow
+// notify action.
+func TestShutdownWithoutDCWaitsForSlowNotifyAction(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "app")
 	l.Now.Wall, l.ready = time.Unix(1600000000, 0), true
 	notify := stopOfFS

@@ -66,10 +66,10 @@ func (l *Node) stopsWithoutQuorum() bool {
 		l.Options.Text("no-quorum-policy") == "stop"
 }
 
-// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. Starting a resource
-// here could then make it run twice. Before the partition with quorum recovers a resource, it fences only the node on
-// which it last saw that resource. It would not learn of a start here, and may consider this node down or fenced
-// already.
+// isFrozen reports whether quorum is lost, no-quorum-policy is "freeze" and fencing is enabled. A resource that is
+// started here in that state could end up running twice. The partition with quorum would not see the start, and may
+// consider this node down or fenced already. It would fence only the resource's last known node, and then start a
+// second copy.
 func (l *machine) isFrozen() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && l.Options.Bool("stonith-enabled")
 }
@@ -120,9 +120,9 @@ func (l *Node) unprobedResources() []string {
 	return slices.Compact(names)
 }
 
-// arrivedResources lists the configured resources that another node has handed over to this one with a successful
-// migrate_to, unless this node has since ordered their stop itself. A migration that is still running is left out,
-// because the resource could arrive after the stop.
+// arrivedResources lists the configured resources that have migrated to this node, as shown by a successful
+// migrate_to on another node. It omits resources that this node has already tried to stop on its own. It also omits
+// unfinished migrations, because the resource could still arrive after being stopped here.
 func (l *Node) arrivedResources() []string {
 	var ids []string
 	for source := range document.Children(document.Section(l.Root, "status"), "node_state") {

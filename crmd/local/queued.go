@@ -38,9 +38,9 @@ func (l *machine) cancelQueuedActivations() {
 	}
 }
 
-// isOrderedByDC reports whether a transition key was assigned by a DC. When a node repeats an operation whose result
-// was lost, it generates a key itself. Such a repetition must not be canceled. A canceled operation counts as never
-// run, but the first attempt may have run.
+// isOrderedByDC reports whether a transition key was assigned by a DC. A node generates its own key when it repeats
+// an operation whose result was lost. Callers must not cancel a repeated operation, because it would then count as
+// never run, although the first attempt may have run.
 func isOrderedByDC(key string) bool {
 	k, err := graph.ParseKey(key)
 	return err == nil && k.TransitionID >= 0

@@ -159,9 +159,9 @@ func (l *machine) withdrawRecord(r *history.Resource, op lrmd.Op, then func(cib.
 	l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: path, Data: document.Compact(r.Element())}, then)
 }
 
-// forgetDisplacedFailures deletes the records of a resource's monitors that hold a failure. A failure moves to its
-// monitor's own record when a later failure takes its place in the last_failure record. The scheduler starts those
-// monitors again if they are still needed.
+// forgetDisplacedFailures deletes those monitor records of a resource that show a failure. The scheduler then
+// restarts the monitors if they are still needed. A failure is normally stored in the last_failure record, but moves
+// to its monitor's own record when a later failure replaces it there.
 func (l *machine) forgetDisplacedFailures(rsc string) {
 	for _, id := range l.history.Resource(rsc).DisplacedFailures() {
 		l.history.ForgetRecord(rsc, id)
@@ -273,7 +273,7 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
 	}, then)
 	if wasExpected && !l.history.ExpectsArrival(res.Op.Resource) && l.mayWriteHistory() {
-		l.listActive() // Otherwise a later DC would take the migration for an unfinished one.
+		l.listActive() // Otherwise a later DC would think that the migration is still in progress.
 	}
 }
 

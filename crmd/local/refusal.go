@@ -61,9 +61,9 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// withdrawUnsent withdraws the unanswered operations that are missing from the executor's snapshot, because they never
-// reached it. If the executor has restarted, its predecessor may have received them. In that case only recurring
-// operations are withdrawn, and one-shot operations count as lost.
+// withdrawUnsent withdraws the operations that never reached the executor: those that it has not answered and that
+// are missing from its snapshot. If the executor has restarted, the old process may have received them. In that case
+// only recurring operations are withdrawn, and one-shot operations count as lost.
 func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.unanswered)) {

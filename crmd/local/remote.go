@@ -262,9 +262,10 @@ func (l *Node) detach(r *remote, why string) {
 	}
 }
 
-// interruptedResult returns the result of an operation whose session has ended. A monitor or probe changes nothing,
-// so it is only canceled. Any other operation fails. Its status is "not connected" only if the connection has failed
-// too. That status makes the scheduler fence the node instead of reconnecting to learn the real result.
+// interruptedResult returns the result for an operation that was running when the session with a remote node ended. A
+// monitor or probe changes nothing, so it counts as canceled. Any other operation counts as failed. If the connection
+// resource has failed too, the status is "not connected", which makes the scheduler fence the node instead of
+// reconnecting to learn the real result.
 func (l *Node) interruptedResult(r *remote, op lrmd.Op, err error) lrmd.Result {
 	res := refusedResult(op, err, l.Now.Wall)
 	switch {

@@ -55,9 +55,10 @@ func (l *Node) writeRemoteState(r *remote) {
 	})
 }
 
-// ensureNodeEntry adds a remote node to the nodes section if it is missing there. The entry survives a loss of the
-// status section, and tells the scheduler that resources may run on the remote node. With [status.InUseAttr], the entry
-// does so even after the connection has been deleted. From then on, the DC maintains that attribute.
+// ensureNodeEntry adds a remote node to the CIB's nodes section if it is missing there. The entry tells the scheduler
+// that resources may run on the remote node, even if the status section is lost. The method also sets
+// [status.InUseAttr], which keeps the entry in effect if the connection resource is deleted. The DC makes all later
+// updates to that attribute.
 func (l *Node) ensureNodeEntry(name string) {
 	switch {
 	case l.DefinesRemote(name) && !status.IsMarkedInUse(l.Root, name):
@@ -152,9 +153,9 @@ func (l *Node) writeDisconnected(r *remote, clean, live bool) {
 		l.failBundleContainer(r)
 	}
 	l.ownWrite(statusUpdate(state), nil)
-	// Resources that keep running, as in a guest that migrates live, still depend on the node's attributes.
-	// Those are erased later if the node is fenced or turns out to have rebooted.
-	// For a drained node, see [Node.eraseAttrsOfDrained].
+	// Keep the transient attributes after a clean disconnect if resources still run and depend on them, as during a
+	// guest's live migration. The attributes are erased later if the node is fenced or turns out to have rebooted.
+	// For a node that is shutting down, see [Node.eraseAttrsOfDrained].
 	if !drained && (idle || !clean) {
 		l.erase(r, "transient_attributes")
 	}

@@ -57,10 +57,10 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	return true
 }
 
-// mayRepeat reports whether an operation may be run again. An operation is not repeated if
-// a later one has been requested for the same resource. A newly started controller repeats
-// only stops and probes, because it does not know the earlier requests or what other nodes
-// have started. A start or promotion needs quorum and the disks, because another node may have taken the resource over.
+// mayRepeat reports whether an operation may be run again. An operation is not repeated if a later one has been
+// requested for the same resource. A newly started controller repeats only stops and probes, because it does not know
+// the earlier requests or what other nodes have started. A start or promotion is repeated only if this node still has
+// quorum and access to its disks. Otherwise another node may have taken the resource over.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
@@ -81,9 +81,9 @@ func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// splitLostResults takes the results that the controller still has to handle out of an executor's snapshot. It returns
-// the rest of the snapshot as kept, and those results as lost. They include the results that the controller is waiting
-// for, and the results of operations that were interrupted when the executor died.
+// splitLostResults divides an executor's snapshot in two. The second return value has the results that the controller
+// still has to process, such as those that it is waiting for and those of operations that an executor crash
+// interrupted. The first return value is the rest of the snapshot.
 func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

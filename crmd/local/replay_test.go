@@ -15,8 +15,9 @@ import (
 
 var startOfFS = lrmd.Op{Resource: "fs", Agent: stopOfFS.Agent, Action: "start", UserData: "1:2:0:5deba8b6-2436-43a6-9997-b1b9006f030f"}
 
-// During a refresh, a stop finishes just after the executor has forgotten the resource, so the executor keeps the
-// stop's result. The controller receives that result before the executor's answer to the refresh.
+// A stop result that a refresh has erased from the history must not be recorded again from a later snapshot. The
+// executor still has that result if the stop finished just after the executor processed the refresh. The controller
+// has erased it, because the result arrived before the answer to the refresh.
 func TestResultErasedByRefreshIsNotReplayed(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1"})

@@ -72,7 +72,8 @@ func TestExecutorRestartNeverHidesAnUnfinishedStart(t *testing.T) {
 	})
 }
 
-// The executor dies after it has saved a result, but before the controller has received it.
+// A node is stopping its resources without a DC when the executor dies. The result of the first stop is saved but not
+// delivered. The controller must find that result in the new executor's snapshot and continue with the next stop.
 func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
 	l := nodeRunning(t, orderedConfig, "fs", "app")
 	results := []lrmd.Result{{Op: opOfFS("start", 1, 0), CallID: 1}}
@@ -88,7 +89,8 @@ func TestNodeKeepsStoppingResourcesAfterExecutorRestarts(t *testing.T) {
 	}
 }
 
-// The executor keeps the last result of each action, so a lost result can be months old.
+// A new controller must not repeat an interrupted operation if the resource has had a later operation. The executor
+// keeps the last result of each action, so the interruption may have happened months ago.
 func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 	for _, op := range []lrmd.Op{opOfFS("stop", 1, 0), opOfFS("monitor", 1, 7)} {
 		lost := lrmd.Result{Op: op, CallID: 1, ExitCode: 1, Status: lrmd.StatusError, Lost: true}
@@ -106,8 +108,8 @@ func TestNewControllerDoesNotRepeatSupersededOperation(t *testing.T) {
 	}
 }
 
-// The executor keeps the result of a lost stop until the repetition has ended. A failure record for
-// that result would get the node fenced.
+// A stop that an executor crash interrupted must stay pending while it is run again. The executor's snapshots show
+// the first attempt as failed until the second one has ended. Recording that failure would get the node fenced.
 func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 	results := []lrmd.Result{
 		{Op: opOfFS("start", 2, 0), CallID: 1},
@@ -126,9 +128,9 @@ func TestLostStopDoesNotCountAsFailedWhileItIsRepeated(t *testing.T) {
 	}
 }
 
-// The CIB merges each record into the previous one. A restart digest that a start inherits never
-// matches the new parameters, so the scheduler would restart the resource again and again. An
-// inherited known-active="false" would make a pending or failed stop look harmless.
+// A new operation record must not keep attributes of the previous one, although the CIB merges the two. An old
+// restart digest would never match the new parameters, so the scheduler would restart the resource again and again.
+// An old known-active="false" would make a pending or failed stop look harmless.
 func TestNewRecordInheritsNoStaleAttributes(t *testing.T) {
 	const reloadable = `<resource-agent name="Dummy"><version>1.1</version><parameters><parameter name="device"/></parameters>
 <actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>`

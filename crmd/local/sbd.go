@@ -28,10 +28,10 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// maxQuorumProofAge is the maximum age of the proof that a quorum of nodes has received this node's messages. SBD
-	// considers a poison pill delivered after its msgwait timeout, regardless of the ring's timeouts. So
-	// maxQuorumProofAge + feedDelay + the watchdog timeout must not exceed msgwait. The SBD watcher checks this
-	// condition.
+	// maxQuorumProofAge limits how long a node without SBD disks counts as healthy after it last confirmed that a
+	// quorum of nodes receives its messages. The node must reset before SBD considers a poison pill delivered, which
+	// happens after msgwait regardless of the ring's timeouts. So maxQuorumProofAge + feedDelay + the watchdog
+	// timeout must not exceed msgwait. The SBD watcher checks this condition.
 	maxQuorumProofAge = 3 * time.Second
 	// maxPills is the number of recently sent SBD poison pills that a node remembers.
 	maxPills = 256
@@ -63,7 +63,7 @@ func (l *Node) configureSBD() {
 	m.wanted = sendsPills(document.Section(l.Root, "resources"))
 	slot := l.addressedSlot()
 	m.longest, m.addressed = 0, slot != ""
-	m.slot = cmp.Or(slot, l.name) // A device may be added while this node is away.
+	m.slot = cmp.Or(slot, l.name) // Default to the node name, as an SBD device may be added while this node is absent.
 	if m.wanted {
 		m.longest = l.longestSBDFencing()
 	}
@@ -144,9 +144,9 @@ func (l *Node) isSafeFromFencing() bool {
 		l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
-// hasPendingFencing reports whether the DC has announced a fencing of this node that has not ended. This controller
-// may have missed the command to run the device, and a client can delay that run for longer than the configuration
-// would.
+// hasPendingFencing reports whether the fencing history has an unfinished fencing of this node. Watching for the DC's
+// command to run the fence device is not enough, because this controller may have missed it. Nor is it enough to wait
+// for the configured delays, because a client can request a longer one.
 func (l *Node) hasPendingFencing() bool {
 	return slices.ContainsFunc(l.Fences.History(l.name), func(e fencing.Event) bool {
 		return e.State == fencing.StatePending && e.Action != "on"
@@ -159,9 +159,9 @@ func (l *Node) hasPendingFencing() bool {
 func (l *Node) NoteMissedOrders() { l.mailbox.lastPartitionRisk = l.Now.Mono }
 
 // NoteReturningMembers checks whether a returning member may have started to fence this node. Call it for each
-// membership change of the process group. A member that both leaves and joins in one change has been in another ring,
-// which may have started a fencing. That is ruled out only if fencing requires quorum, and the members that stayed have
-// quorum even without a quorum device.
+// membership change of the process group. If one change lists a member as both leaving and joining, that member has
+// been in another ring in between. The other ring is assumed to have started a fencing, unless fencing requires
+// quorum and the members that stayed here have quorum even without a quorum device.
 func (l *Node) NoteReturningMembers(cc *messaging.ConfigChange) {
 	var returned bool
 	var stayedVotes uint32
@@ -193,14 +193,16 @@ func (l *Node) Vouched(ev step.Vouched) bool {
 	return l.WatchesSBD != was
 }
 
-// AdmitsFenceRun must be called for every order to run a device. It fails the run and returns false if this node
-// would send a poison pill to a target that is not known to watch the SBD disks.
+// AdmitsFenceRun reports whether an order to run a fence device may proceed, and must be called for every such order.
+// It rejects the order, and reports it as failed, if this node would send a poison pill to a target that is not known
+// to watch the SBD disks.
 func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	m := &l.mailbox
 	if f.Action == "on" {
 		return true
 	}
-	if strings.EqualFold(f.Target, l.name) { // Any device counts, because this node's CIB may not show it yet.
+	// Assume that the device uses SBD, because this node's CIB may not list it yet.
+	if strings.EqualFold(f.Target, l.name) {
 		m.fencingUntil = max(m.fencingUntil, l.Now.Mono+f.Delay+f.Timeout)
 	}
 	if !m.wanted || f.To != l.Cfg.Self || from != l.DC {

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Watchdog fencing and SBD succeed without any answer from their target, so they need evidence that the target resets
-// itself. That evidence is a self-fencing record: a permanent node attribute, one for each method, which says that the
-// node runs resources only while that method works on the node.
+// Watchdog fencing and SBD fencing report success without any answer from the target, so they need evidence that the
+// target will reset itself. That evidence is called a self-fencing record. It is a permanent node attribute, and
+// there is one for the watchdog and one for SBD. By setting it, a node promises to run resources only while that
+// self-fencing method works.
 //
 // This file keeps the self-fencing records accurate. A node sets its record once the self-fencing
 // method works, and retracts the record before turning the method off. If a record is set but the
@@ -83,9 +84,9 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		// Keep the watchdog armed or the SBD disks watched. Another partition may not have seen the retraction, and may
 		// still rely on this node to fence itself.
 	case l.lease.from <= last.endedAt:
-		// A successful write does not prove that the other nodes saw the retraction. The CIB also
-		// accepts writes without quorum, and the quorum view may lag. Wait for a lease that began
-		// after the write, because such a lease proves that the ring had not changed.
+		// The self-fencing record has been retracted in the CIB, but the other nodes may not have seen that. The CIB
+		// accepts writes without quorum, and this node may not know yet that it has lost quorum. Wait for a watchdog
+		// lease that began after the write, which proves that the ring had not changed.
 		l.requestEcho()
 	default:
 		l.records.reliedOn[m] = false
@@ -129,9 +130,9 @@ func (l *Node) writeRecord(key recordKey, value string) {
 // Without quorum, that check is skipped, because the node could not retract its self-fencing records. The node then
 // leaves the decision to no-quorum-policy, except that it refuses starts in two cases:
 //
-//   - Its watchdog is or will be armed.
-//   - The policy is "ignore", and the node does not watch the SBD disks although the other nodes rely on that. It could
-//     start every resource, and no poison pill would stop it.
+//   - The node's watchdog is armed or is going to be armed.
+//   - The policy is "ignore", and the other nodes expect this node to watch the SBD disks, but it does not. The node
+//     could then start every resource, and a poison pill would not stop it.
 func (l *Node) whyNotProtected() string {
 	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
 	switch {
@@ -189,9 +190,9 @@ func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	case version > 1:
 		return l.reportedRecord(m, n.UUID())
 	case m == byWatchdog:
-		return recordRetracted // The first release arms no watchdog.
+		return recordRetracted // The node runs Quorate's first release, which never arms a watchdog.
 	default:
-		return recordSet // The first release cannot report whether the sbd daemon runs beside it.
+		return recordSet // Assume that the sbd daemon runs, because Quorate's first release cannot report that.
 	}
 	return recordUnchanged
 }

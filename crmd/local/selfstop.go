@@ -37,10 +37,10 @@ type selfStop struct {
 	// The prerequisites map has the operation keys of the actions that other stops must wait for. These actions run
 	// even if their resources need no quorum.
 	prerequisites map[string]bool
-	covered       map[duty]bool // the duties that a graph has been computed for
+	covered       map[duty]bool // the stops and demotions that were already known when a graph was computed
 }
 
-// A duty is the need to stop or to demote one of this node's resources.
+// A duty is a stop or demotion that one of this node's resources needs.
 type duty struct{ action, resource string }
 
 // A placedResource is a resource on this node or on one of its guests.
@@ -54,8 +54,8 @@ type runningStep struct {
 	until    time.Duration // the deadline of the first attempt
 }
 
-// deadline returns when the step counts as failed. An operation that the executor has lost gets its
-// whole timeout again.
+// deadline returns the time at which the operation counts as failed. If the operation is repeated because the
+// executor lost it, its timeout starts again.
 func (r runningStep) deadline() time.Duration { return max(r.until, r.machine.repeatsEndBy) }
 
 // stopAll begins to stop this node's resources.
@@ -90,8 +90,8 @@ func (l *Node) endStep(key string, ok bool) {
 	}
 }
 
-// replanStops replaces the current graph, if there is one. A stop that was still waiting in the old graph may run only
-// as part of a later graph, so stopRemaining skips it.
+// replanStops computes a new transition graph for the remaining stops. Stops that were still waiting in the old graph
+// are marked as held. Only a later graph may run them, so that stopRemaining does not run them out of order.
 func (l *Node) replanStops() {
 	s := &l.selfStop
 	for _, id := range l.waitingStops() {
@@ -291,7 +291,8 @@ func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
 		wait += other.StartDelay + other.Timeout
 	}
 	for _, other := range l.accepted {
-		if other.Action == "notify" { // Notifications are not among the unfinished operations.
+		// Add notifications separately, because they are not tracked as unfinished operations.
+		if other.Action == "notify" {
 			wait += other.StartDelay + other.Timeout
 		}
 	}
@@ -353,7 +354,8 @@ func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 		}
 	}
 	if a.Primitive != nil && (isActivating(a.Operation) || a.Operation == "migrate_to" || lrmd.Op{Action: a.Operation}.IsReload()) {
-		// The DC may have sent the action just before the ring broke. The resource's prerequisites may be stopping.
+		// The DC may have sent the action just before this node lost quorum. By now, this node may be stopping
+		// resources that the action depends on.
 		return !l.Quorum.Quorate && l.stopsWithoutQuorum() && (l.stoppingAfterQuorumLoss || l.needsQuorum(a.Primitive.ID))
 	}
 	if a.Primitive == nil || a.RouterNode != "" && a.RouterNode != a.OnNode || a.Operation != "demote" {

@@ -51,9 +51,9 @@ func finishStep(l *Node, x step.Execute) []string {
 	return names
 }
 
-// The DC sends an action just before the ring breaks, and it is delivered in the new ring. By then, the node is stopping
-// "fs", which "app" needs.
-func TestLateActivationIsRefusedAfterQuorumLoss(t *testing.T) {
+// A node that has lost quorum and is stopping "fs" must refuse to activate "app", which depends on "fs". Such an
+// action can arrive if the DC sent it just before the ring broke.
+func TestDelayedStartOrPromoteIsRefusedAfterQuorumLoss(t *testing.T) {
 	for _, action := range []string{"start", "promote", "migrate_from", "reload-agent"} {
 		for _, stopped := range []bool{false, true} {
 			l := joinedNode(t, orderedConfig, "fs")
@@ -70,7 +70,7 @@ func TestLateActivationIsRefusedAfterQuorumLoss(t *testing.T) {
 
 // A node has stopped its resources after losing quorum. It must still accept the start of a resource that needs no
 // quorum, and any start once quorum has returned.
-func TestStopsWithoutDCDoNotBlockUnrelatedActions(t *testing.T) {
+func TestNodeStillAcceptsSafeStartsAfterQuorumLoss(t *testing.T) {
 	l := joinedNode(t, withMeta(orderedConfig, "requires", "nothing"), "log")
 	l.QuorumLost()
 	runOperations(l, "")
@@ -82,9 +82,9 @@ func TestStopsWithoutDCDoNotBlockUnrelatedActions(t *testing.T) {
 	}
 }
 
-// The node loses quorum and begins to stop "slow". During that stop, quorum returns, the DC starts "app", and quorum is
-// lost again. The plan from the first loss of quorum does not know of "app", and would stop "fs" next.
-func TestStopsWithoutDCIncludeNewlyStartedResource(t *testing.T) {
+// The node loses quorum and begins to stop "slow". During that stop, quorum returns, the DC starts "app", and quorum
+// is lost again. The node must now stop "app" before "fs", although its original plan does not include "app".
+func TestSecondQuorumLossStopsNewlyStartedResourceInOrder(t *testing.T) {
 	config := strings.Replace(orderedConfig, "</resources><constraints>",
 		`<primitive id="slow" template="dummy"/></resources><constraints><rsc_order id="s" first="fs" then="slow"/>`, 1)
 	l := joinedNode(t, config, "fs", "slow")
@@ -102,8 +102,9 @@ func TestStopsWithoutDCIncludeNewlyStartedResource(t *testing.T) {
 	}
 }
 
-// Neither "fs" nor "app" needs quorum, so the first plan leaves them running. Then a shutdown begins. A probe has made
-// "fs" look like the resource that was started last.
+// A shutdown that follows a loss of quorum must obey the ordering constraint and stop "app" before "fs". Neither
+// resource needs quorum, so the earlier plan does not cover them. Reverse start order would be wrong too, because
+// "fs" appears to have started last, as it can after a probe.
 func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 	config := strings.Replace(withMeta(orderedConfig, "requires", "nothing"), `<primitive id="fs" template="dummy">`,
 		`<primitive id="fs" template="dummy"><meta_attributes id="f"><nvpair id="f1" name="requires" value="nothing"/></meta_attributes>`, 1)
@@ -121,8 +122,9 @@ func TestShutdownAfterQuorumLossKeepsStopOrder(t *testing.T) {
 	}
 }
 
-// The migrate_to of "app" has succeeded on node2, so "app" may run here although this node has no record of it.
-func TestStopsWithoutDCIncludeIncomingMigration(t *testing.T) {
+// A node that shuts down without a DC must also stop a resource that has just migrated to it. The only sign of that
+// resource is the successful migrate_to in the source node's history.
+func TestShutdownWithoutDCStopsResourceThatJustMigratedHere(t *testing.T) {
 	const status = `<status><node_state id="1" uname="node1"><lrm id="1"/></node_state>
 <node_state id="2" uname="node2"><lrm id="2"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy">
 <lrm_rsc_op id="app_migrate_to_0" operation="migrate_to" call-id="5" rc-code="0" op-status="0" interval="0"

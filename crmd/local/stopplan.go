@@ -49,9 +49,9 @@ func (l *Node) planStops() {
 	l.holdUnplanned(host.Active)
 }
 
-// holdUnplanned keeps each configured resource running for which the scheduler planned no stop, for example because a
-// blocked resource depends on it. That is safe only if the other nodes have to fence this node before they start the
-// resource. The method therefore does nothing if fencing is disabled or this node is already fenced.
+// holdUnplanned keeps configured resources running if the scheduler planned no stop for them, for example because a
+// blocked resource depends on them. That is safe only if the other nodes have to fence this node before they start
+// those resources. The method therefore does nothing if fencing is disabled or this node is already fenced.
 func (l *Node) holdUnplanned(active []selfstop.Resource) {
 	if l.fenced || !l.Options.Bool("stonith-enabled") {
 		return

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The unmanaged resource "app" needs "fs" and has failed to stop, so the scheduler does not stop
-// "fs". The node stops "fs" anyway only if fencing is disabled.
+// The unmanaged resource "app" depends on "fs" and has failed to stop. A node that shuts down without a DC must leave
+// "fs" running if fencing is enabled, and must stop "fs" if fencing is disabled.
 func TestShutdownWithoutDCKeepsDependenciesOfBlockedResource(t *testing.T) {
 	const app = `<primitive id="app" template="dummy">`
 	const unmanaged = `<meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes>`

@@ -32,8 +32,9 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced {
 		return names
 	}
-	// The node is not marked as fenced, but the CIB may have lost that mark together with its status section. So return
-	// only the resources that were recovered on another node, which proves that there was a fencing.
+	// The CIB does not show the node as fenced, but that record may have been lost with the status section. A
+	// resource that has been recovered on another node proves that there was a fencing, so return only those
+	// resources.
 	return slices.DeleteFunc(names, func(id string) bool {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)

@@ -3,11 +3,13 @@
 
 package local
 
-// MayMissTakeover reports whether absent nodes could now have quorum, and fence this node by waiting for its watchdog.
-// They would have to wait for this node's watchdog lease to expire first, so a brief loss of quorum is ignored.
+// MayMissTakeover reports whether another partition could now have quorum and be fencing this node by watchdog,
+// without this node's knowledge. A brief loss of quorum is ignored, because the other partition must first wait
+// for this node's watchdog lease to expire.
 //
-// Losing the messaging daemon counts as a loss of quorum, because the daemon may already have quorum again when this
-// controller reconnects. A controller that has never had a lease may simply not have connected yet.
+// Being disconnected from the messaging daemon counts as a loss of quorum, because the node could lose and regain
+// quorum unnoticed during that time. This does not apply to a controller that has never had a lease, because it may
+// just be starting.
 func (l *Node) MayMissTakeover() bool {
 	lacksQuorum := l.HaveQuorum && !l.Quorum.Quorate || !l.isConnected() && l.lease.until > 0
 	return lacksQuorum && !l.hasValidLease() && l.canUseWatchdogs()

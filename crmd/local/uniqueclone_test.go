@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An instance of a globally unique clone is identified by its number. For example, IPaddr2 adds that number to the
-// address. Without the number, the stop would succeed and leave the address in place.
-func TestStopOfAUniqueInstanceKeepsItsNumber(t *testing.T) {
+// When a node stops an instance of a globally unique clone, it must pass the instance number to the agent. For
+// example, IPaddr2 computes the instance's address from that number. Without the number, the stop would succeed and
+// leave the address in place.
+func TestUniqueCloneIsStoppedWithItsInstanceNumber(t *testing.T) {
 	const config = `<cib><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/>
 <resources>%s</resources><constraints/></configuration></cib>`
@@ -42,7 +43,8 @@ func TestStopOfAUniqueInstanceKeepsItsNumber(t *testing.T) {
 	}
 }
 
-// If globally-unique is turned off, the scheduler calls the running instance "ip", and gives its old name as the long ID.
+// After globally-unique is turned off, the scheduler refers to the running instance "ip:2" as "ip", with "ip:2" as
+// the long ID. The stop must use the name under which the instance is running.
 func TestActionFindsCloneInstanceByItsFormerName(t *testing.T) {
 	for running, want := range map[string]string{"ip:2": "ip:2", "ip": "ip", "ip:1": "ip"} {
 		l := joinedNode(t, orderedConfig, running)

@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The scheduler probes a resource only if the node has no operation record for it. A refresh or an
-// executor restart can erase the history while a recurring monitor is in flight. The monitor's
-// record would then suppress the probe, and the node would never learn that the resource is active.
+// This file makes sure that a resource is probed after a refresh or an executor restart has erased its history. The
+// scheduler orders a probe only if the node has no operation record for the resource. The result of a recurring
+// monitor that was still in flight would create a record, so the node would never learn that the resource is active.
 // Such a monitor is therefore canceled, and the scheduler orders it again after the probe.
 //
-// The record of a reload would suppress the probe too, and a promoted instance would count as
-// unpromoted. The result of such a reload is therefore discarded.
+// The result of a reload that was in flight is discarded too. Its record would also prevent the probe, and would make
+// a promoted instance count as unpromoted.
 
 // expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
 func expectsActive(op lrmd.Op) bool {

@@ -39,7 +39,7 @@ type watchdog struct {
 	timerSet  bool          // timerWatchdog is set
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
-	promised  time.Duration // the armed timeout that other nodes may rely on, or 0; it outlasts a disarming without quorum
+	promised  time.Duration // the timeout that other nodes may rely on, or 0; kept if the node disarms without quorum
 	fedAt     time.Duration // when the watchdog was last fed
 	triedFeed bool          // this controller has tried to feed the watchdog, which may have armed it even after an error
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
@@ -53,9 +53,9 @@ type watchdog struct {
 	// The orders field lists the commands to fence this node by its watchdog. A command is removed when the cause of
 	// the fencing ends, or when it expires.
 	orders []watchdogOrder
-	// timedOutWaits remembers the waits for other nodes' watchdogs that timed out. It maps each target to the time at
-	// which its wait began. The next fencing attempt continues that wait, because a target may need longer than one
-	// attempt allows. An entry is removed when its target returns.
+	// timedOutWaits tracks the watchdog fencing attempts that timed out. It maps each target to the time at which
+	// this node began to wait for the target's watchdog. The next attempt counts from that time, because the required
+	// wait may be longer than the timeout of one attempt. An entry is removed when its target returns.
 	timedOutWaits map[string]time.Duration
 	lastView      messaging.QuorumView // the quorum view at the last check of the waits
 	published     *watchdogReport      // what this controller last wrote to the CIB, or nil
@@ -74,9 +74,9 @@ func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
 // hasFailed reports whether the watchdog is known to be unusable.
 func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
 
-// A watchdogOrder is a command to stop feeding this node's watchdog. It expires when the fencing has timed out and the
-// watchdog should have fired. A node that is still running then, for example because it had not armed its watchdog yet,
-// would otherwise never return to service.
+// A watchdogOrder is a command to stop feeding this node's watchdog. It expires when the fencing has timed out and
+// the watchdog should have fired. Without the expiry, a node that was not reset, for example because its watchdog was
+// not armed yet, would never return to service.
 type watchdogOrder struct {
 	run     wire.FenceRun
 	expires time.Duration
@@ -84,8 +84,9 @@ type watchdogOrder struct {
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
-	run   wire.FenceRun
-	told  messaging.MemberID // the target's controller when the wait began; a restarted one would feed again
+	run wire.FenceRun
+	// the target's controller when the wait began; a new controller would feed the watchdog again
+	told  messaging.MemberID
 	lasts time.Duration
 	away  time.Duration // when the current ring began to have quorum without the target, or 0
 	until time.Duration
@@ -130,10 +131,12 @@ func (l *Node) isArmed() bool {
 	return l.watchdog.armed > 0 && l.Now.Mono < l.watchdog.fedAt+l.watchdog.armed
 }
 
-// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have. The record
-// is retracted before a timeout change, because the executor disarms a watchdog that rejects the new timeout. The
-// timeout change is postponed while the node is being fenced, or another partition could miss the retraction (see
-// [Node.mayHaveDeviceRival]), so that the node can still be fenced with its old timeout.
+// wantedWatchdogRecord returns the value that this node's self-fencing record for the watchdog should have.
+//
+// The record is retracted before the watchdog's timeout is changed, because the watchdog ends up disarmed if it
+// rejects the new timeout. In two cases, the node keeps both the record and the old timeout, so that it can still be
+// fenced: while it is being fenced, and while another partition could miss the retraction (see
+// [Node.mayHaveDeviceRival]).
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
 	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveDeviceRival()
@@ -157,8 +160,9 @@ func (l *Node) watchdogTick() {
 	if !l.isReliedOn(byWatchdog) {
 		w.promised = 0
 	}
-	// The timeout must not change until this node's self-fencing record is retracted. Only an idle node without quorum
-	// may disarm before then, so that an administrator can make it run alone. It arms again when quorum returns.
+	// Keep the watchdog's timeout until this node's self-fencing record is retracted. As an exception, an idle node
+	// without quorum may disarm its watchdog, so that an administrator can run the node on its own. The node arms the
+	// watchdog again when quorum returns.
 	if w.promised > 0 && (timeout > 0 || l.Quorum.Quorate || w.armed > 0 && l.mayHoldResources()) {
 		timeout = w.promised
 	}
@@ -177,19 +181,19 @@ func (l *Node) watchdogTick() {
 // feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
 // other nodes may be waiting for the watchdog to reset this node.
 //
-// Disarming needs a valid lease just as feeding does. The options may have been changed without quorum, and the other
-// nodes would not see that change. A node that runs no resources also needs a valid lease if it considers itself
-// quorate, because an order to start a resource may be in transit.
+// Like feeding, disarming the watchdog needs a valid lease. Watchdog fencing may have been disabled only in a
+// partition without quorum, so that the other nodes still expect a reset. Even an idle node needs a valid lease as
+// long as it believes that it has quorum, because an order to start a resource may be on its way.
 //
-// Arming needs a valid lease too. A node that boots without quorum may find a resource that it cannot stop, and would
-// otherwise be reset after every boot.
+// Arming the watchdog needs a valid lease too. Otherwise a node that boots without quorum, and finds a resource that
+// it cannot stop, would be reset after every boot.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
 	runs := l.needsWatchdog()
 	unproven := !l.hasValidLease() && (runs || w.armed == 0 || l.isConnected() && l.Quorum.Quorate)
 	switch {
-	case w.isBeingFenced(): // The order has been logged.
+	case w.isBeingFenced(): // Do not feed. The reason was logged when the fencing order arrived.
 	case unproven:
 		l.logWithheldFeed("this node has no recent confirmation that it can reach a quorum of nodes")
 	case l.mustAwaitOffer():
@@ -216,15 +220,16 @@ func (l *Node) logWithheldFeed(why string) {
 	}
 }
 
-// mustAwaitOffer reports whether this controller must wait for a join offer from the DC before it feeds a watchdog that
-// an earlier controller armed. The DC sends no offer to a controller that keeps crashing, so the watchdog then resets
-// the node. If each new process fed the watchdog at once, such a node could never be fenced.
+// mustAwaitOffer reports whether a restarted controller must wait for the DC's join offer before it feeds a watchdog
+// that is already armed. If every new controller fed the watchdog at once, a node whose controller keeps crashing
+// could never be fenced. The DC sends no offer to such a controller, so the watchdog resets the node.
 //
 // No offer can arrive while there is no DC or the ring delivers no messages. In those cases the wait ends after
 // maxElectionWait, or sooner if the watchdog's timeout is short. The controller then feeds the watchdog as long as its
 // lease is valid.
 func (l *Node) mustAwaitOffer() bool {
-	wait := min(maxElectionWait, l.watchdog.armed*2/5) // The rest of the timeout is for the restart and the next tick.
+	// Leave enough of the watchdog's timeout for the restart and the next tick.
+	wait := min(maxElectionWait, l.watchdog.armed*2/5)
 	joinStalls := (l.DC == (messaging.MemberID{}) || l.isRingPaused()) && l.Now.Mono >= l.Started+wait
 	mayBeQuorate := l.Quorum.Quorate || !l.HaveQuorum // The first quorum view may arrive after the CIB.
 	return l.watchdog.inherited && !l.watchdog.offered && mayBeQuorate && !joinStalls
@@ -301,8 +306,9 @@ func (l *Node) releaseWatchdog() bool {
 	}
 	mayBeArmed := w.armed > 0 || w.triedFeed
 	w.armed, w.promised = 0, 0
-	// An idle node that never armed its watchdog has nothing to report. If its ring is just merging, a report would
-	// replace that of its previous boot, on which the other nodes rely to fence that boot.
+	// Leave the watchdog's state in the CIB unchanged if this node is idle and never armed the watchdog. If the node
+	// is just rejoining the ring, a write would replace the state from before its reboot. The other nodes may still
+	// need that state to complete their fencing of this node.
 	if mayBeArmed || l.leavesResources() {
 		w.note = "the cluster stack is stopped"
 		l.publishWatchdog()
@@ -352,9 +358,9 @@ func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	}
 }
 
-// dropUnneededOrders cancels the watchdog fencing of this node if its cause has ended or it has expired, so that the
-// node feeds its watchdog again. This is safe because feeding needs a lease. While the node can renew its lease, no other
-// node concludes that the watchdog has reset it.
+// dropUnneededOrders discards the orders to fence this node by watchdog that have expired or are no longer needed, so
+// that the node feeds its watchdog again. This is safe because feeding still needs a lease. As long as this node can
+// renew its lease, no other node will conclude that it has been reset.
 func (l *Node) dropUnneededOrders() {
 	l.watchdog.orders = slices.DeleteFunc(l.watchdog.orders, func(o watchdogOrder) bool {
 		why := l.whyUnneeded(&o.run)
@@ -368,9 +374,9 @@ func (l *Node) dropUnneededOrders() {
 	})
 }
 
-// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. Having the same members
-// is not enough for a wait to continue: between the two rings, a member may have formed a quorum with the target. The
-// rings must also have consecutive sequence numbers, which proves that no other ring came between them.
+// restartWaitsInNewRing restarts the waits for other nodes' watchdogs if the ring has changed. The waits continue
+// only if the new ring has the same members and the next sequence number. A gap in the numbers could hide another
+// ring, in which the fencing target had quorum together with one of the members.
 func (l *Node) restartWaitsInNewRing() {
 	w := &l.watchdog
 	last := w.lastView
@@ -444,9 +450,9 @@ func (l *Node) isQuorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring || l.isUnattended(n))
 }
 
-// isUnattended reports whether a ring member has no controller, and can be treated as absent for watchdog fencing. Such
-// a node cannot renew its watchdog lease, which needs a controller in the process group. When the wait for its watchdog
-// ends, the node has therefore either been reset, or has not armed its watchdog since booting and has started nothing.
+// isUnattended reports whether a ring member counts as absent for watchdog fencing because it has no controller.
+// Without a controller, a node cannot renew its watchdog lease. If its watchdog is armed, the node is therefore reset
+// before the fencing completes. If it has not armed its watchdog since booting, it has not started any resources.
 //
 // In three cases the result is false, and the fencing succeeds only after the node has left the ring:
 //

@@ -51,9 +51,9 @@ func bootAge(paths daemon.Paths) time.Duration {
 	return clock.Boottime().Now()
 }
 
-// isWholeMachine reports whether a node can be reset only together with its kernel. That is assumed
-// if the node is not relocated and the machine's own init process has started the controller. A
-// container has either its own PID namespace or a supervisor between init and the controller.
+// isWholeMachine reports whether the node has the kernel to itself, so that resetting the node also reboots the
+// kernel. That is assumed if the node does not run under --root and the machine's init process started the
+// controller. In a container, the controller either is in another PID namespace or is started by a supervisor.
 func isWholeMachine(root, pidNamespace string, parentPID int) bool {
 	return root == "" && pidNamespace == initialPIDNamespace && parentPID == 1
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Two machines have swapped their node IDs since the CIB recorded their names.
+// If two machines have swapped their node IDs, the name that the ring reports must win over the outdated name in the
+// CIB.
 func TestNodeNameFromRingOverridesNameFromCIB(t *testing.T) {
 	stored := func(uuid string) string { return map[string]string{"1": "a", "2": "b"}[uuid] }
 	c := New()

@@ -29,9 +29,8 @@ type Change struct {
 	Words              []string // one line for each modification, without secrets
 }
 
-// Describe returns a description of a stored change. [Access.Blind] must be false for the
-// user. Describe modifies the patchsets in ch. The zone argument is the time zone of the
-// nodes.
+// Describe returns a description of a stored change. It modifies the patchsets in ch. It must not be called for a
+// user for whom [Access.Blind] is set. The zone argument is the time zone of the nodes.
 func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	by := history.AuthorOf(ch)
 	_, version := history.Versions(ch)

@@ -111,8 +111,9 @@ type Cluster struct {
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
-	// MigrationOrders lists the live migrations that a DC has started since a DC was last idle. Every controller
-	// keeps the list, so that a new DC also knows of a migration that its source could not record.
+	// MigrationOrders lists the live migrations that have been ordered since the cluster was last idle. Every
+	// controller keeps the list, so that a new DC knows of a migration even if the source node could not record it in
+	// the CIB.
 	MigrationOrders []MigrationOrder
 
 	// Fences is this node's log of fencing operations.

@@ -36,9 +36,9 @@ func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
 	}), order)
 }
 
-// ForgetMigrationOrders clears [Cluster.MigrationOrders] once the DC is idle and so has dealt with those migrations.
-// It keeps the entries whose source has not completed its join, because the DC may have gone on without that node's
-// history.
+// ForgetMigrationOrders clears [Cluster.MigrationOrders]. Call it when the DC is idle, which means that the DC has
+// dealt with those migrations. An entry is kept if its source node is still joining, because the DC may not have seen
+// that node's history yet.
 func (c *Cluster) ForgetMigrationOrders() {
 	c.MigrationOrders = slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
 		return document.Get(c.NodeState(o.Source), "join") != "pending"

@@ -55,8 +55,10 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 }
 
 // AwaitingUnfencing lists the cluster nodes that were fenced from storage or the network and have not been unfenced
-// since. A listed node resets itself if it finds resources running, so a node that merely lacks its disks is left out.
-// Such a node still has the resource history that a fencing erases, and the DC does not unfence it under its resources.
+// since. A node that finds itself on this list resets itself if it is running resources.
+//
+// The list therefore omits a node that has lost its disk access without being fenced. That node needs no reset: the
+// CIB still has its resource history, so the DC knows not to unfence it while its resources are running.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string
 	for _, n := range c.Peers.All() {

@@ -21,7 +21,7 @@ func (c *Cluster) NodeEntry(uuid string) *etree.Element {
 	return document.ChildWith(document.Section(c.Root, "nodes"), "node", "id", uuid)
 }
 
-// DefinesRemote reports whether the configuration has a connection through which the scheduler can use a remote node.
+// DefinesRemote reports whether the configuration has a top-level connection resource for the named remote node.
 func (c *Cluster) DefinesRemote(name string) bool {
 	resources := document.Section(c.Root, "resources")
 	return isConnection(resources, document.ChildWith(resources, "primitive", "id", name))

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// VetFencing marks a successful fencing as withdrawn if the target may have rejoined the cluster unnoticed. That is
-// possible if other nodes may have had quorum without this node since the fencing was ordered. VetFencing also
-// withdraws an administrator's confirmation if the target may have returned since. Any other event is returned
-// unchanged.
+// VetFencing turns a successful fencing result into a failure if the result may be out of date. That is the case if
+// another partition may have had quorum since the fencing was ordered, because the target could have rejoined that
+// partition unnoticed. Likewise, VetFencing rejects a manual confirmation if the target may have returned since. It
+// returns any other event unchanged.
 func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	if c.Fences.IsLapsed(e) {
 		return e.Lapsed()
@@ -32,16 +32,16 @@ func (c *Cluster) VetFencing(e fencing.Event) fencing.Event {
 	return e
 }
 
-// holdsDespiteMissedQuorum reports whether a successful fencing may be accepted although other nodes may have had
-// quorum without this node since the fencing was ordered. The result is false if storage fencing is configured, because
-// another partition may have unfenced the target. Otherwise the fencing is accepted in four cases:
-//   - The device waits for the target's watchdog. That wait starts again with each new ring.
+// holdsDespiteMissedQuorum reports whether a successful fencing result is still safe to accept, although another
+// partition may have had quorum since the fencing was ordered. It is never safe if storage fencing is configured,
+// because that partition may have unfenced the target. Otherwise it is safe in four cases:
+//   - The target was fenced by watchdog. The wait for a watchdog restarts with each new ring, so the result is current.
 //   - A poison pill keeps the rebooted target from starting its controller.
-//   - This partition is known to lack quorum. It recovers nothing, and marks its node records as unverified when
-//     quorum returns.
-//   - This node was in a partition with quorum when the fencing was ordered, and watchdog fencing is not configured.
-//     The other nodes would have had to fence this node before starting anything, which would have killed this
-//     controller. Watchdog fencing might not have, because an idle node keeps feeding its watchdog.
+//   - This partition is known to lack quorum. It recovers no resources, and marks what it knows about other nodes as
+//     unverified when quorum returns.
+//   - This node had quorum when the fencing was ordered, and watchdog fencing is not configured. Another partition must
+//     fence this node before it starts anything, and this controller is still running, so that has not happened. The
+//     argument fails with watchdog fencing, which an idle node survives.
 func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 	devices := c.Devices("")
 	switch {
@@ -54,20 +54,21 @@ func (c *Cluster) holdsDespiteMissedQuorum(e fencing.Event) bool {
 		!slices.ContainsFunc(devices, func(d fencing.Device) bool { return d.Agent == fencing.WatchdogAgent })
 }
 
-// isHeldByPill reports whether the target of a poison pill has returned to the ring and has no controller yet; see
-// [nodes.Report.CoversReturn]. The target's return can make it look as if other nodes had quorum without this node. The
-// fencing must not be repeated, because each new pill would keep the target waiting in the ring, and would therefore
-// fail.
+// isHeldByPill reports whether the target of an SBD fencing has rebooted into the ring but has no controller yet. A
+// poison pill keeps a booting node in that state; see [nodes.Report.CoversReturn].
+//
+// The caller must accept such a fencing, although the target's return can look like a merge with a partition that had
+// quorum. A retry would not help: the new pill would keep the target in the same state, so the retry would fail too.
 func (c *Cluster) isHeldByPill(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	orderedAt, ordered := c.Fences.OrderedAt(e.ID)
 	return n != nil && n.Ring && !n.Online() && ordered && c.SendsPills(e.Device) && c.Record(n).OnlyReenteredAfter(orderedAt)
 }
 
-// IsHearsay reports whether a device's success must not count as proof that its target is down. That is the case if the
-// result comes from a node other than the DC, this node has not seen the command to run the device, and no boot ID can
-// verify the result. The DC of another partition may send such a result after a merge, and the target may have rebooted
-// and taken over resources since the device acted.
+// IsHearsay reports whether a successful fencing result is too unreliable to prove that its target is down. That is
+// the case if all of the following are true: the sender is not the DC, this node never saw the fencing order, and the
+// result cannot be checked against a boot ID. After partitions merge, the other partition's former DC may send such a
+// result. By then, the target may have rebooted and taken over resources.
 func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 	if from == c.DC || e.State != fencing.StateSuccess || e.Action == "on" || e.Manual() || c.canVerify(e) {
 		return false
@@ -80,8 +81,9 @@ func (c *Cluster) IsHearsay(from messaging.MemberID, e fencing.Event) bool {
 // one in the result, and one from the target's present controller. Remote nodes have neither. Storage fencing cannot be
 // verified, because nothing shows whether another partition has unfenced the target.
 //
-// The target itself always believes the result, because the other nodes rely on it to stop its resources. A result
-// with the Back flag needs no check, because it does not claim that a present target is down.
+// Two kinds of result need no verification. A node always accepts the result of its own fencing, because the other
+// nodes rely on it to stop its resources. A result with the Back flag says that the target has already rebooted, so
+// it does not claim that the target is still down.
 func (c *Cluster) canVerify(e fencing.Event) bool {
 	n := c.Peers.ByName(e.Target)
 	switch {

@@ -47,16 +47,17 @@ func (c *Cluster) WasLastCutOff(name string) bool {
 }
 
 // EndsCutOff reports whether a fencing result proves that all unfencing devices have restored the target's access. A
-// client's "on" request for an absent target does not prove that. It stops at the first level that works, which may be
-// just a power switch.
+// successful "on" is not enough if a client requested it for an absent node. Such a request ends after the first
+// fencing level that succeeds, and that level may only have switched on the power.
 func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 	return e.Action == "on" && e.State == fencing.StateSuccess && !e.Back &&
 		(strings.HasPrefix(e.Client, fencing.Controller) || c.CutsOff(e.Device) && c.isPresent(e.Target))
 }
 
-// HasCutOff reports whether a successful fencing may have only cut off the target's access and left it running. One
-// such device in the fencing level is enough. The level's other devices might stop the machine, but they might also
-// just check a condition, and the configuration does not say which.
+// HasCutOff reports whether a successful fencing may have left its target running, and only revoked its storage or
+// network access. That is assumed if the fencing level includes any storage or network fencing device. Other devices
+// in the level make no difference, because the configuration does not show whether they power off the machine or
+// merely check a condition.
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
 // cuttingLevels returns the fencing levels that may have produced the result e and that include a storage or network
@@ -69,7 +70,8 @@ func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 	levels := fencing.Levels(c.Root, devices, e.Target)
 	isNamed := func(l []fencing.Device) bool { return l[0].ID == e.Device }
 	if !slices.ContainsFunc(levels, isNamed) {
-		levels = slices.Collect(slices.Chunk(devices, 1)) // The topology has changed.
+		// The topology has changed since the fencing, so treat each device as a level.
+		levels = slices.Collect(slices.Chunk(devices, 1))
 	}
 	return slices.DeleteFunc(levels, func(l []fencing.Device) bool {
 		return !isNamed(l) || !slices.ContainsFunc(l, func(d fencing.Device) bool { return d.Unfences })
@@ -115,14 +117,14 @@ func (c *Cluster) isOutOfAction(n *peer.Node) bool {
 	}
 }
 
-// wonRaceAgainst reports whether this partition has fenced a node from the disks, and that node cannot have fenced this
-// partition too. Two conditions must hold.
+// wonRaceAgainst reports whether this partition has certainly won a storage fencing race: it has cut a node off from
+// the disks, and that node cannot have done the same to this partition. Two conditions must hold.
 //
 // First, the fence device must use disk reservations, because a node that has lost its reservation cannot revoke
 // another node's. Any device whose unfencing must run on the target is assumed to use reservations.
 //
-// Second, all current members must have seen the node leave. If a member started later, the node may believe that this
-// member is still shut down, and conclude that it may safely unfence itself.
+// Second, all current members must have seen the fenced node leave. If a member started later, the fenced node may
+// believe that this member is still shut down, and conclude that it may safely unfence itself.
 func (c *Cluster) wonRaceAgainst(r *nodes.Record) bool {
 	cameLater := func(n *peer.Node) bool { return n.Online() && !c.Record(n).SawLeave(r) }
 	return c.usedReservation(r.Report().Event) && !slices.ContainsFunc(c.Peers.All(), cameLater)
@@ -137,8 +139,9 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 	return len(levels) > 0 && !slices.ContainsFunc(levels, lacksReservation)
 }
 
-// MayHaveLostRace reports whether the target of a successful fencing may have cut this partition off from the disks first.
-// That is possible if two partitions can fence, unless the fencing has revoked a reservation; see [Cluster.wonRaceAgainst].
+// MayHaveLostRace reports whether this partition may itself have been cut off from the disks by the node that it has
+// just fenced. That can happen if the quorum rules let two partitions fence each other. It cannot happen if this
+// partition's fencing revoked a disk reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
 	return e.Action != "on" && e.State == fencing.StateSuccess && c.MayHaveRivals() && !c.usedReservation(e)
 }

@@ -59,7 +59,8 @@ type Message struct {
 	Management   *Management   `codec:"management,omitempty" since:"3"`
 }
 
-// CurrentNameSince is the first version whose votes have the name that the sender has in its current nodelist.
+// CurrentNameSince is the first protocol version in which a vote carries the sender's node name from its current
+// nodelist.
 const CurrentNameSince = 3
 
 // RecallSince is the first version that has [FenceRecall].
