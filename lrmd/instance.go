@@ -81,8 +81,9 @@ func (m Instances) Disown(resource string) {
 	}
 }
 
-// For returns the recorded instance of the operation's resource, or the zero instance if there is none. If op is a
-// monitor, a disowned instance is ignored, because the monitor belongs to a new resource that reuses the name.
+// For returns the recorded instance of the operation's resource, or the zero instance if there is none. For a
+// monitor, it ignores an instance that the cluster has stopped tracking (see [Disowner]), because the monitor then
+// belongs to a new resource with the same name.
 func (m Instances) For(op Op) Instance {
 	if i := m[op.Resource]; !i.Disowned || op.Action != "monitor" {
 		return i

@@ -45,8 +45,8 @@ const (
 
 // An Origin describes what an agent process was started for.
 type Origin struct {
-	// The Run field identifies the unfinished run of an operation that started the process. It is 0 if the
-	// process has already survived SIGKILL.
+	// The Run field identifies the unfinished operation run that started the process. It is 0 for a process that the
+	// executor has already tried and failed to kill.
 	Run queue.Run `json:"-"`
 	// Changes lists the resources that the process may change. It is empty for a monitor.
 	Changes []string `json:"changes,omitempty"`
@@ -79,11 +79,11 @@ type State struct {
 	Gap bool
 }
 
-// Trusted returns the saved state that a new executor can rely on. The whole state is
-// trusted only if the previous executor crashed, the machine has not rebooted, and no
-// record is missing. A version 1 journal is never fully trusted, because it does not show
-// whether the executor crashed or which resources the cluster has given up. It only
-// yields the names of the resources that may be running.
+// Trusted returns the saved state that a new executor can rely on. The whole state is trusted only if the previous
+// executor crashed, the machine has not rebooted, and no record is missing.
+//
+// From a version 1 journal, Trusted takes only the last call ID and the names of the resources that may be running.
+// That format does not show whether the executor crashed, or which resources the cluster has stopped tracking.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel:

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// If a start may have left the service running, the later stop needs that start's parameters. A restarted controller
-// gets them from the executor's snapshot.
+// The executor's snapshot must keep the parameters of any start that may have left the service running. A restarted
+// controller needs them to stop the service.
 func TestSnapshotKeepsStartParameters(t *testing.T) {
 	for exit, want := range map[lrmd.ExitCode]string{0: "old", 1: "old", 7: "old", 8: "old", 9: "old", 190: "old", 191: "old", 5: "", 6: ""} {
 		c := New(DefaultConfig(1))

@@ -96,10 +96,11 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // chooseProbe decides which result to report if a probe ran twice, first with the new parameters and then with the
 // old ones. For any other operation, it returns res unchanged.
 //
-// Normally the result for the old parameters is reported, so the scheduler sees the change and restarts the
-// resource. The result for the new parameters is reported instead if the second probe found the resource stopped.
-// It is also reported if the second probe failed and an earlier probe or stop had failed too. In that case the old
-// parameters may be wrong, and an administrator must be able to recover by correcting them and running a cleanup.
+// The first probe uses the new parameters, and the second uses the old ones. Normally the second result is reported,
+// so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
+// found the resource stopped, or if it failed after an earlier probe or stop had already failed. Repeated failures
+// suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
+// running a cleanup.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if e.firstProbe == nil {
 		return res

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A stop or promotion waits for its notifications, and the controller does not cancel monitors before it
-// sends one. A notification must therefore not queue behind a monitor that is waiting for a free slot.
+// A notify action must not queue behind a monitor of its resource that is waiting for a concurrency slot. That would
+// delay the stop or promotion that depends on the notification. The situation can arise because the controller does
+// not cancel monitors before a notify action.
 func TestHungMonitorsOfOtherResourcesDoNotDelayNotifications(t *testing.T) {
 	c := New(Config{MaxOnce: 1, MaxRecurring: 1, MaxOps: 10})
 	agent := lrmd.Agent{Class: "ocf"}

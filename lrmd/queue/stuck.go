@@ -95,9 +95,9 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that the previous executor's leftover agents could still change. If the
-// operation of such an agent is unknown, the caller assumes that the agent can change any of these
-// resources.
+// Unsettled returns the resources that agents left over from the previous executor could still change. If the caller
+// finds a leftover agent and cannot tell which operation it belongs to, it must assume that the agent can change any
+// of them.
 func (s Saved) Unsettled() []string {
 	names := slices.Concat(s.Blocked, s.Strays)
 	for _, p := range s.Once {

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// WATCHDOG_DEVICE is changed while the watchdog is armed, and the executor then restarts. The old device still counts
-// down, so the new executor must feed it. The change takes effect after that device has been disarmed.
+// If WATCHDOG_DEVICE is changed while the watchdog is armed, a restarted executor must keep feeding the old device,
+// which is still counting down. It must switch to the new device only after the old one has been disarmed.
 func TestRestartedExecutorFeedsTheDeviceThatIsArmed(t *testing.T) {
 	dir, m, fed := t.TempDir(), machine{t: t}, ""
 	start := func(name string) *Watchdog {

@@ -18,8 +18,8 @@ import (
 // countdown, or stops it with some drivers, and the software watchdog dies with the process. The executor
 // therefore records the reset deadline at each feed, and the next executor enforces it.
 //
-// The record also holds the deadlines of the controller and of the SBD watcher. The next executor continues
-// both, so that a restart neither postpones a reset nor brings it forward.
+// The controller and the SBD watcher share the watchdog, and each has its own deadline for its next feed. Both
+// deadlines are recorded too, so that restarting the executor makes a reset happen neither later nor sooner.
 
 const (
 	// deadlineFile holds four numbers in nanoseconds: the time since boot at which the watchdog will expire,

@@ -12,18 +12,18 @@ import (
 	"github.com/quorate/quorate/agents/sbd/disks"
 )
 
-// A poison pill counts as delivered even if the target node never reads it. That is unsafe if the target has left
-// the cluster with active resources and no longer watches its SBD slots. Such a node therefore withdraws its CIB
-// record that says that it can fence itself. However, a peer that is down or has no CIB daemon misses that change.
-// So the node's SBD watcher also frees its slots when it stops. Fencing through SBD then fails, because the sender
-// finds no slot for its target on the disks.
+// This file makes SBD fencing fail for a node that has left the cluster with its resources still running. Such a node
+// no longer watches its SBD slots, but a poison pill would count as delivered even if nobody read it. The node does
+// announce in the CIB that it can no longer fence itself, but a peer misses that change if the peer or its CIB daemon
+// is down. The node's SBD watcher therefore also frees its slots when it stops. A sender then finds no slot for the
+// node, and the fencing fails.
 
 // detachedFile exists if this node's controller last left the cluster without stopping its resources. The fact is
 // kept in a file because the executor may restart, and claim new SBD slots, before it stops for good.
 const detachedFile = "/run/quorate-sbd-detached"
 
-// leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if
-// resources may stay active.
+// leaveLocked records that the cluster no longer relies on this node's SBD watcher. The argument is true if the node
+// may have left resources running.
 func (g *Guard) leaveLocked(detached bool) (err error) {
 	if detached {
 		err = os.WriteFile(g.Paths.Abs(detachedFile), nil, 0o600)
@@ -38,7 +38,7 @@ func (g *Guard) leaveLocked(detached bool) (err error) {
 // after the watchdog has been disarmed, because a hung disk can delay the call.
 func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	g.mu.Lock()
-	reliedOn := g.reliedOn // An older executor does not remove detachedFile when the node rejoins.
+	reliedOn := g.reliedOn // detachedFile may be stale, because older releases do not remove it when the node rejoins.
 	g.mu.Unlock()
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return

@@ -29,8 +29,9 @@ func (m *machine) restart() {
 	m.must(m.start())
 }
 
-// A poison pill for a stopped node fails only if the node has left resources running without an SBD watcher.
-func TestPoisonPillFailsOnlyForDetachedNode(t *testing.T) {
+// SBD fencing of a node whose cluster stack is stopped must fail if the node has left resources running, because
+// nothing would read the poison pill. It must succeed if the node is idle.
+func TestSBDFencingFailsIfStoppedNodeLeftResourcesRunning(t *testing.T) {
 	leaveIdle := func(m *machine) {
 		m.vouch()
 		m.Vouch(lrmd.Standing{Left: true})

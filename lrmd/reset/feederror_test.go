@@ -11,7 +11,7 @@ import (
 
 // The controller's last feed before a network partition fails with a driver error. The other nodes still
 // expect this node to reset, so the SBD watcher must not go on feeding the watchdog without the controller.
-func TestFailedFeedKeepsControllerDeadline(t *testing.T) {
+func TestWatchdogStillFiresAfterControllerFeedFails(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)
 		fails, feed := true, m.Watchdog

@@ -44,8 +44,8 @@ type savedState struct {
 	Unchecked []string `json:",omitempty"`
 }
 
-// A refusal records that the watchdog device rejected the timeout needed to serve both the controller and
-// SBD. It holds the timeout that the controller requested, and the error.
+// A refusal records that the watchdog device rejected a timeout while the controller and the SBD watcher were sharing
+// the device. It holds the timeout that the controller requested, and the error.
 type refusal struct {
 	timeout time.Duration
 	err     error

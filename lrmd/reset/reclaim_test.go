@@ -29,8 +29,8 @@ func (m *machine) startInBackground(delay string) (stop func()) {
 	}
 }
 
-// The node has left the cluster with active resources and has freed its SBD slot. Its daemons start again while a
-// peer that missed the departure is fencing it. Either the poison pill must fail, or the node must obey it.
+// A node leaves the cluster with its resources still running, and frees its SBD slot. While its daemons start again,
+// a peer that did not see it leave sends a poison pill. Either the fencing must fail, or the node must reset.
 func TestPoisonPillDuringNodeRestart(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay     string

@@ -44,7 +44,7 @@ func TestExecutorRestartKeepsTheSBDDeadline(t *testing.T) {
 			m.feed()
 			<-time.After(500 * time.Millisecond)
 		}
-		if synctest.Wait(); m.ended.Load() == nil { // The watcher's timeout action may precede the watchdog.
+		if synctest.Wait(); m.ended.Load() == nil { // The SBD watcher may reset the machine before the watchdog does.
 			t.Error("the restart has postponed the reset")
 		}
 	})

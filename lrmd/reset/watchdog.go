@@ -44,9 +44,9 @@ type Watchdog struct {
 	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
-	// Record is the path of a file that names the device while it is armed. That device takes precedence
-	// over Device, because it would reset the machine if a restarted executor fed another one. The file
-	// must not survive a reboot. If Record is empty, nothing is recorded.
+	// Record is the path of a file that stores which watchdog device is armed. A restarted executor feeds that device
+	// even if the Device field has changed, because the armed device would otherwise reset the machine. The file must
+	// not survive a reboot. If Record is empty, nothing is stored.
 	Record string
 
 	mu      sync.Mutex
@@ -175,7 +175,8 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		_, _ = w.ioctl(unix.WDIOC_SETOPTIONS, enableCard)
 		w.timeout = timeout
 		if w.armedDevice() != path {
-			_ = os.WriteFile(w.Record, []byte(path), 0o600) // Without a record, the next executor uses its settings.
+			// If this fails, the next executor uses the configured device.
+			_ = os.WriteFile(w.Record, []byte(path), 0o600)
 		}
 	}
 	if !w.kept {

@@ -22,9 +22,9 @@ const (
 	// exitGrace is how long an operation other than a stop waits for the leftover processes of a failed
 	// operation, in case they are about to exit.
 	exitGrace = time.Second
-	// repeatTimeout is the minimum timeout for running an agent again after leftover processes have exited.
-	// It keeps a slow first run from making a stop fail. The operation's own timeout applies if it is
-	// shorter.
+	// repeatTimeout is the minimum timeout for the second run of an agent, which takes place after a failed
+	// operation's leftover processes have exited. Without a minimum, a slow first run could leave too little time and
+	// make a stop fail. The operation's own timeout applies if it is shorter.
 	repeatTimeout = 20 * time.Second
 )
 
@@ -32,7 +32,7 @@ const (
 // still complete the operation, for example by starting the service.
 type remnant struct {
 	resource, action string
-	subreaper        agents.Process // lives as long as any of the processes
+	subreaper        agents.Process // the ancestor that adopts the leftover processes and exits after the last one
 }
 
 func (r remnant) isGone() bool { return !exec.IsAlive(r.subreaper) }
@@ -61,15 +61,16 @@ func (l *lingering) of(resource string) []remnant {
 	return slices.DeleteFunc(l.all(), func(r remnant) bool { return r.resource != resource || r.isGone() })
 }
 
-// adoptSubreapers finds the subreapers of earlier executors. It does not depend on the journal.
+// adoptSubreapers takes over the leftover processes of earlier executors' operations. It finds them, without the
+// journal, through the subreaper processes that have adopted them.
 func (e *Executor) adoptSubreapers() {
 	exec.FindSubreapers(e.nodeMark, e.lingering.add)
 	e.endFailedMigrations(e.lingering.all())
 }
 
 // endFailedMigrations kills the leftover processes of failed or interrupted migrations. Call it before the failure is
-// reported. Such processes cannot be left until the resource is stopped here, because they could bring the resource to
-// the migration's target after that node has stopped or probed it.
+// reported. Other leftover processes are killed only when their resource is stopped, but that is too late for a
+// migration. It could still complete after the target node has stopped or probed the resource.
 func (e *Executor) endFailedMigrations(remnants []remnant) {
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return r.action != "migrate_to" })
 	e.killRemnants(remnants)
@@ -91,10 +92,10 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 // runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
 // cannot invalidate the result.
 //
-// Unless they belong to a migration, such processes are killed only after a successful stop, so that the
-// agent can first shut down a half-started service cleanly. A probe or a demotion does not kill them. It
-// fails if they keep running, and the cluster then stops the resource. Once the processes are gone, the
-// agent runs again, because they may have changed the resource since the first run.
+// Leftover processes are killed only after a successful stop, so that the agent can first shut down a half-started
+// service cleanly. (Those of a migration are killed earlier.) A probe or a demotion fails if leftover processes keep
+// running, and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
+// may have changed the resource since the first run.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
 	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }

@@ -40,7 +40,7 @@ func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + bo
 // path.
 func markOfNode(dir string) string {
 	var st syscall.Stat_t
-	_ = syscall.Stat(dir, &st) // The journal has just been opened in this directory.
+	_ = syscall.Stat(dir, &st) // This should not fail, because the journal has just been opened in this directory.
 	return fmt.Sprintf("QUORATE_JOURNAL=%d:%d:%s", st.Dev, st.Ino, dir)
 }
 

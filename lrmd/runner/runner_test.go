@@ -117,8 +117,9 @@ func TestExecutorDisconnectsOnlySlowClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The event loop may not have offered the last result to the slow watcher yet, and reading now would make room
-	// for it. Close runs on the loop, so it returns only after that offer.
+	// Wait until the event loop has tried to send the last result to the slow client. Reading earlier would make room
+	// in that client's queue and prevent the overflow. Closing the fast watch serves as the wait, because Close runs
+	// on the event loop.
 	if err := fast.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +346,8 @@ func TestJournalFromPreviousBootIsIgnored(t *testing.T) {
 	}
 }
 
-// A version 1 journal does not show whether its writer crashed or shut down cleanly.
+// The executor must not restore operations or results from a version 1 journal, because that format does not show
+// whether the previous executor crashed or shut down cleanly.
 func TestVersion1JournalIsIgnored(t *testing.T) {
 	b, err := os.ReadFile("../journal/testdata/v1.journal")
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd/queue"
 )
 
-// Unlike the tests with real unkillable processes, this test needs neither root nor FUSE.
+// A stop must fail while the agent of a timed-out start cannot be killed. The test fakes the unkillable agent, so it
+// needs neither root nor FUSE.
 func TestStopFailsWhileTimedOutStartIsStillRunning(t *testing.T) {
 	for _, stuck := range []bool{false, true} {
 		dir := t.TempDir()

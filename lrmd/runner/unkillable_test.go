@@ -155,9 +155,9 @@ func TestUnkillableAgentBlocksOnlyItsOwnResource(t *testing.T) {
 	}
 }
 
-// The controller cannot feed the watchdog until a new executor has started. That start must not take longer with each
-// unkillable agent that a crashed executor left behind.
-func TestUnkillableAgentsDelayTheStartOnlyOnce(t *testing.T) {
+// A new executor's startup time must not grow with the number of unkillable agents that a crashed executor left
+// behind. Startup must be fast because the controller cannot feed the watchdog in the meantime.
+func TestStartupTimeDoesNotGrowWithNumberOfUnkillableAgents(t *testing.T) {
 	if !inMountNamespace(t) {
 		return
 	}
