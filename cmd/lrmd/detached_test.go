@@ -17,9 +17,11 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// detachingAgent starts a detached process, as "su - postgres -c 'pg_ctl start'" does. The process has its own
-// session, an empty environment and no parent. The parameter "in" names the action that starts the process. The
-// other actions only log whether the process is alive, and a monitor always reports "not running".
+// detachingAgent is a resource agent that starts a detached process, as "su - postgres -c 'pg_ctl start'" does. The
+// process has its own session, an empty environment and no parent.
+//
+// The resource parameter named "in" selects the action that starts the process. The other actions only log whether
+// the process is alive, and a monitor always reports "not running".
 const detachingAgent = `#!/bin/sh
 if [ "$1" = "$OCF_RESKEY_in" ]; then
 	pid=$(env -i setsid sh -c 'sleep 1000 >/dev/null & echo $!; exec >/dev/null; wait' 2>/dev/null &)
@@ -40,7 +42,8 @@ type detachingNode struct {
 	agent, detached int // pidfds
 }
 
-// detach runs an action that leaves a detached process and then runs a shell command.
+// The detach function creates a node and runs one action of detachingAgent on it. The action starts a detached
+// process, and then runs the given shell command.
 func detach(t *testing.T, action, then string, timeout time.Duration) (n *detachingNode, call int) {
 	t.Helper()
 	n = &detachingNode{node: newNode(t)}
@@ -61,7 +64,7 @@ func detach(t *testing.T, action, then string, timeout time.Duration) (n *detach
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.agent, _ = unix.PidfdOpen(agent, 0) // The agent may have exited.
+	n.agent, _ = unix.PidfdOpen(agent, 0) // ignore the error, because the agent may have exited
 	t.Cleanup(func() {
 		_ = unix.PidfdSendSignal(n.detached, unix.SIGKILL, nil, 0)
 		_, _ = unix.Close(n.detached), unix.Close(n.agent)
@@ -135,8 +138,9 @@ func TestStopEndsDetachedProcessAfterACrash(t *testing.T) {
 	}
 }
 
-// The cluster stops the resource on the target as soon as a migration has failed. A process that is left on the source
-// could complete the migration after that stop.
+// When a migration fails, lrmd must kill the processes that it left on the source node. The cluster stops the
+// resource on the target node right after the failure. A leftover process could complete the migration later, and the
+// resource would then be running on the target again.
 func TestFailedMigrationLeavesNoProcesses(t *testing.T) {
 	for name, then := range map[string]string{"timeout": "sleep 1000", "error": "exit 1"} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +177,7 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 				Resource: "db", Action: "reload", Timeout: time.Minute,
 				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 1"},
 			}))
-			n.expect("stop", 0, "stop alive", "stop gone") // The log is about the reload's process.
+			n.expect("stop", 0, "stop alive", "stop gone") // the stop must kill the process that the failed reload left
 			if died(n.detached, 0) {
 				t.Error("the process of an earlier operation was killed")
 			}

@@ -138,7 +138,8 @@ func TestSimultaneousHandshakesTerminate(t *testing.T) {
 
 func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 	a, b1 := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	// Record b1's handshake packets, including its answer to the challenge.
+	// Record the handshake packets that guard b1 sends, including its answer to the challenge, so that the test can
+	// replay them later.
 	var recorded [][]byte
 	send := func(from, to *Guard) Opened {
 		p := helloOf(t, from, to.cfg.Self)

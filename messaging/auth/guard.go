@@ -38,8 +38,8 @@ const (
 //	0 magic u16 · 2 version u8 · 3 kind u8 · 4 cluster u64 · 12 from u32 ·
 //	16 to u32 · 20 counter u64 · 28 boot [16]
 //
-// Like the hello, the header must be readable before a protocol version is negotiated.
-// Its version is therefore independent of the protocol version and should never change.
+// The header has its own format version, which is independent of the protocol version and should never change. Nodes
+// must be able to read headers, and hello packets, before they have negotiated a protocol version.
 const (
 	headerLen = 44
 	tagLen    = 16
@@ -254,9 +254,8 @@ type Opened struct {
 	From  messaging.NodeID
 	Kind  Kind
 	Plain []byte
-	// Proven is true if the sender's boot ID has been verified. Such a packet cannot be a replay,
-	// so it proves that the sender is alive. Proven is false for a hello whose sender has not
-	// completed the handshake.
+	// Proven is true if the handshake has verified the sender's boot ID. The packet then cannot be a replay, so it
+	// proves that the sender is alive. Proven is false for a hello whose sender has not completed the handshake.
 	Proven bool
 	// Believed is true if the peer accepts this node's packets. A peer does so once it has verified
 	// this node's boot ID, and it reports that verification in its hello packets.

@@ -26,9 +26,9 @@ const (
 // A hello is a handshake message. It always carries the sender's challenge and supported
 // protocol versions.
 //
-// A hello also carries the answer to the receiver's latest challenge, and the receiver's boot ID.
-// The answer is zero until the sender has received a challenge. The boot ID field is zero until the
-// sender has verified the receiver's boot ID.
+// A hello also has two fields that are zero at the start of the handshake. Once the sender has received a challenge,
+// the answer field holds its answer to the latest one. Once the sender has verified the receiver's boot ID, the
+// verifiedBoot field holds that ID.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	verifiedBoot      BootID
@@ -94,9 +94,8 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 // from then on. The method then generates a new challenge, so that an attacker cannot replay the
 // answer.
 //
-// This node replies to every hello until the sender has verified this node's boot ID. This node
-// also replies when it has just verified the sender's boot ID, to tell the sender so. The whole
-// handshake takes four hellos.
+// This node replies to a hello if either side has yet to verify the other's boot ID. It also replies right after it
+// has verified the sender's boot ID, so that the sender knows. The whole handshake takes four hellos.
 func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()

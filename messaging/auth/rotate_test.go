@@ -73,7 +73,7 @@ func TestUnusedStagedKeyIsDiscardedWhenOldKeysAreRetired(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	runHandshake(t, a, b)
 	b.Stage(keyOf(t, 2))
-	b.Stage(keyOf(t, 3)) // another attempt
+	b.Stage(keyOf(t, 3)) // replaces the key that was staged before
 	if b.Accepts() != 2 {
 		t.Errorf("%d keys are accepted, want 2", b.Accepts())
 	}

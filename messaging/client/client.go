@@ -116,7 +116,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	return messaging.ReloadReport{Changed: r.GetChanged(), Kept: r.GetKept()}, b.err(err)
 }
 
-// ClearStats resets the counters of one part of the statistics.
+// ClearStats resets one group of statistics counters: totem, knet, ipc, schedmiss or all.
 func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	_, err := b.rpc.ClearStats(ctx, &pb.ClearStatsRequest{Part: part})
 	return b.err(err)

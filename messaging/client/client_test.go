@@ -269,9 +269,9 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// A process group must bypass gRPC and use a direct stream. The call options that the generated
-// gRPC client adds must not prevent this. The test joins the CIB's group, because that also
-// exercises the server's credential check.
+// A process group must use a direct stream, which is a separate connection that bypasses gRPC. This must work even
+// though the generated gRPC client adds its own call options. The test joins the CIB's process group, because that
+// also exercises the server's credential check.
 func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

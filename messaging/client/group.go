@@ -62,7 +62,7 @@ type request struct {
 // Join makes the caller a member of a group.
 func (b *Bus) Join(ctx context.Context, name string) (messaging.Group, error) {
 	sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, cancel) // ctx applies only until the first response
+	stop := context.AfterFunc(ctx, cancel) // ctx can cancel the stream only until the daemon first responds
 	g := &group{
 		bus:     b,
 		cancel:  cancel,
@@ -299,7 +299,7 @@ func (g *group) endError() error {
 }
 
 func (g *group) enqueue(ctx context.Context, r request) error {
-	if err := g.endError(); err != nil { // the sending goroutine may not have noticed the end yet
+	if err := g.endError(); err != nil { // check first, because the sending goroutine may outlive the membership
 		return err
 	}
 	select {

@@ -78,10 +78,9 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend returns the configuration that will be in effect after a reload. The receiver is the
-// running configuration, and the argument is the newly read one. The first result has the new
-// values, except for keys that are read only at startup. Those keys keep their running values, and
-// the second result lists the changes to them that were ignored.
+// Amend merges a newly read configuration into the running configuration c, and returns the configuration that a
+// reload would put into effect. Keys that are read only at startup keep their running values. The second result lists
+// the ignored changes to those keys.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
 	keepStartupSettings(root, c.root, "")

@@ -43,7 +43,7 @@ func TestDifferencesBetweenConfigurationsAreReported(t *testing.T) {
 			for _, c := range kept {
 				fmt.Fprintf(&out, "kept    %s\n", c)
 			}
-			// Amending the result with itself must change nothing.
+			// Reloading the merged configuration a second time must change nothing.
 			again, rest, err := m.Amend(m)
 			if err != nil || len(rest) > 0 || len(Changes(m, again)) > 0 {
 				t.Errorf("amending is not stable: %v, %v, %v", err, rest, Changes(m, again))

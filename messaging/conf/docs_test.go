@@ -27,7 +27,7 @@ func TestReferencePageMatchesSchema(t *testing.T) {
 	if !ok {
 		t.Fatal("the page has no list of keys without effect")
 	}
-	listed := map[string]string{} // section.key to yes or no
+	listed := map[string]string{} // maps "section.key" to whether it is reloadable ("yes" or "no")
 	section := ""
 	for line := range strings.Lines(page) {
 		line = strings.TrimSuffix(line, "\n")

@@ -60,10 +60,11 @@ func (c *Config) isLastManStanding() bool {
 	return c.Quorum.LastManStanding && !slices.ContainsFunc(c.Nodes, func(n NodeConf) bool { return n.Votes != 1 })
 }
 
-// waitsForAll reports whether wait_for_all is set or implied by another option. Unlike in corosync,
-// last_man_standing implies wait_for_all. The reason is that a restarted node forgets that
-// last_man_standing has lowered the expected votes. Several restarted nodes could then form a
-// second quorate partition.
+// waitsForAll reports whether wait_for_all is set or implied by another option.
+//
+// Unlike in corosync, last_man_standing implies wait_for_all. A small partition can be quorate because
+// last_man_standing has lowered its expected votes, but a node that restarts does not know about that. Without
+// wait_for_all, several restarted nodes could form a second quorate partition.
 func (c *Config) waitsForAll() bool {
 	if c.Quorum.WaitForAll.Set {
 		return c.Quorum.WaitForAll.Value == 1

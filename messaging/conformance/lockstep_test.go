@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A stallingHandler stalls for a minute before it handles the first packet after its flag was set.
+// A stallingHandler is a packet handler that simulates a stalled node. When the test sets the stall flag, the handler
+// waits for a minute before it handles the next packet.
 type stallingHandler struct {
 	transport.Handler
 	stall *atomic.Bool

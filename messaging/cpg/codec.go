@@ -61,7 +61,7 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// A local value describes one group member on the node that sends a sync message.
+// The type local is an entry in a sync message. It describes one group member on the sending node.
 type local struct {
 	client uint64
 	pid    uint32

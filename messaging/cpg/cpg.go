@@ -146,10 +146,9 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 	return append([]byte{kindService}, body...)
 }
 
-// Transitional handles a transitional configuration, which lists the nodes that move to the next
-// ring together with this node. From now on, this node and the departed nodes may receive different
-// messages. The method therefore removes the departed nodes' group members immediately. That
-// prevents this failure:
+// The Transitional method handles Totem's transitional configuration, which lists the nodes that move to the next
+// ring together with this node. It removes the group members on all other nodes immediately, because those nodes may
+// receive different messages from now on. Removing them later would break virtual synchrony, as in this example:
 //
 //  1. Nodes 2 and 3 are partitioned. A client on node 2 sends a message, and then a client on node 3
 //     joins the same group. Node 2 delivers both events, but node 3 never receives the message and
@@ -191,9 +190,11 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word returns this node's sync message for the current synchronization round. The extra
-// parameter is opaque data to include in the message. [Core.Regular] also returns a sync message. A
-// caller that delays sending that message should call Word to get an up-to-date one.
+// The Word method builds this node's sync message for the current synchronization round. The extra parameter is
+// opaque data to include in the message.
+//
+// [Core.Regular] already returns a sync message when the round starts. If the caller does not send that message right
+// away, it should use this method to build an up-to-date one.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -235,10 +236,9 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round. Only sync
-// messages are valid at that time. A correct node sends no other message until it has seen the
-// round end. Messages are totally ordered, so every receiver also sees the round end before such a
-// message arrives.
+// deliverDuringSync handles a message that arrives during a synchronization round. Anything other than a sync message
+// is a protocol violation, because a correct node holds back its other messages until the round has ended. The total
+// order ensures that those messages reach every receiver after the end of the round.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil

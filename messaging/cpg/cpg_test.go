@@ -149,10 +149,10 @@ func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int)
 				}
 				continue
 			}
-			// Choose a message that these nodes will never receive. It must be a message that none
-			// of them has sent or already received. The nodes deliver all messages that precede the
-			// lost one. Of the later messages, they deliver only those that they sent, and only
-			// after the transitional configuration.
+			// Simulate the loss of one message for the nodes that move to the new ring together. Choose a message
+			// that none of them has sent or already received. The nodes deliver everything up to the lost message,
+			// and then the transitional configuration. After that, they deliver only the remaining messages that came
+			// from one of them.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -215,7 +215,7 @@ func TestVirtualSynchrony(t *testing.T) {
 			n := w.nodes[rapid.SampledFrom(ids).Draw(t, "node")]
 			what := rapid.IntRange(0, 11).Draw(t, "what")
 			if what <= 5 && n.core.Syncing() {
-				what = 6 // deliver instead, because the ring accepts no client messages during a sync
+				what = 6 // deliver a message instead, because clients cannot send during a sync
 			}
 			switch what {
 			case 0, 1:
@@ -281,11 +281,12 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 // compareIntervals checks that all clients that saw the same two consecutive views saw the
 // same messages between them.
 //
-// Two clients start from the same view if the ring and the members match. The Joined and Left lists
-// are ignored there, because they differ between the two sides of a merge. Two clients end at the
-// same view only if those lists match too. This matters when nodes separate and merge again before
-// a synchronization round ends. Both nodes then end with the same members, but each has seen the
-// other leave and join.
+// The two views that enclose an interval are compared differently. The first view is identified only by its ring and
+// members, because its Joined and Left lists differ between the two sides of a merge.
+//
+// The view that ends an interval is also identified by its Joined and Left lists. This matters when two nodes
+// separate and merge again before a synchronization round ends. They end up with the same members, but each has seen
+// the other leave and rejoin, so they need not have seen the same messages.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}
@@ -320,7 +321,7 @@ func TestJoinTakesEffectOnDelivery(t *testing.T) {
 	w.deliver(w.nodes[2], 9)
 	w.changeRings([][]messaging.NodeID{ids}, loseNothing)
 	w.deliver(w.nodes[1], 9)
-	b, _ := w.nodes[1].core.Multicast(1, []byte("early"), false) // sent before node 2 has seen the round end
+	b, _ := w.nodes[1].core.Multicast(1, []byte("early"), false) // sent while node 2 is still synchronizing
 	w.nodes[1].ring.log = append(w.nodes[1].ring.log, wmsg{1, b})
 	w.deliver(w.nodes[1], 9)
 	w.deliver(w.nodes[2], 9)

@@ -52,8 +52,8 @@ func (e *Engine) runArbiter(ctx context.Context) {
 // minStallLimit is the lower bound of stallLimit for a node without a quorum device.
 const minStallLimit = 10 * time.Second
 
-// stallLimit returns how long this node may be without a ring, waiting for its disk to store the
-// ring number, before it gives up quorum.
+// stallLimit returns how long this node keeps quorum if it cannot form a ring because the disk write of the ring
+// number hangs.
 func (e *Engine) stallLimit() time.Duration {
 	if e.cfg.Device.Arbiter != nil {
 		return e.cfg.Device.Timeout
@@ -138,11 +138,10 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView is called when the quorum device denies its vote to the given ring. While a new
-// ring is synchronizing, clients still see the previous ring's quorum view. The method marks that
-// view as inquorate in two cases. In the first, the view needs the device's vote, either for quorum
-// or to extend its lease (see extendLease). In the second, the given ring is the new ring, and the
-// new ring needs the vote for quorum.
+// denyPreviousView handles the quorum device's refusal to vote for the given ring. While a new ring is synchronizing,
+// clients still see the previous ring's quorum view. The method marks that view as inquorate if the view relies on
+// the device's vote, either for quorum or to extend its lease (see extendLease). It also does so if the device has
+// refused the new ring, and the new ring cannot be quorate without the vote.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil

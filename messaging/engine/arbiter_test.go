@@ -22,7 +22,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A witness connects the state machines of the arbitration server and its clients in memory.
+// A witness is an in-memory arbitration server. It passes messages between the state machines of the server and its
+// clients.
 type witness struct {
 	mu     sync.Mutex
 	began  time.Time
@@ -161,11 +162,12 @@ func (c *witnessClient) Run(ctx context.Context, poll engine.Poll) error {
 
 const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lms\n}\n}"
 
-// Two nodes are partitioned from each other, and the arbitration server votes for node 1. Node 1
-// then loses its connection to the server, which moves the vote to node 2. Node 1 must drop the
-// vote, or both nodes would be quorate. The test cannot rely on wait_for_all to keep node 2
-// inquorate, because that option does not apply while node 2 is still waiting for node 1's lease to
-// expire.
+// A node that loses its connection to the arbitration server must drop the server's vote. In this test, two nodes are
+// partitioned from each other, and the server votes for node 1. Node 1 then loses its connection, and the server
+// moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
+//
+// Setting wait_for_all does not make it safe for node 1 to keep the vote. That option has no effect on node 2 while
+// node 2 is still waiting for node 1's quorum lease to expire.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -250,8 +252,8 @@ func (a *scriptedArbiter) vote(t *testing.T, cast bool) {
 	}
 }
 
-// scriptedLab starts two nodes that both have the device's vote, and returns node 1's device. A
-// reload replaces that device with one that never votes.
+// scriptedLab starts two nodes, each with a fake quorum device that has granted its vote. It returns the cluster and
+// node 1's device. If the test reloads the configuration, the devices are replaced with ones that never vote.
 func scriptedLab(t *testing.T, options string) (*conformance.Lab, *scriptedArbiter) {
 	t.Helper()
 	devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}}
@@ -323,8 +325,8 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 	})
 }
 
-// Node 1 is waiting for node 2's quorum lease to expire. Meanwhile, the arbitration server grants
-// its vote and withdraws it again.
+// After a split, node 1 waits for node 2's quorum lease to expire. During that wait, the quorum device grants its
+// vote to node 1 and then withdraws it. Node 1 must lose quorum as soon as the vote is withdrawn.
 func TestQuorumEndsIfVoteIsWithdrawnDuringLeaseWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "lease: 20000\n")

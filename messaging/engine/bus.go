@@ -326,10 +326,10 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// The quorum lease or the quorum device's vote may have expired although the engine has not
-		// published the loss of quorum yet. In that case, set a timer to check again. If the lease
-		// or vote is renewed before the engine notices, the engine publishes no new view, so only
-		// the timer can wake this watch.
+		// Poll while the quorum lease or the quorum device's vote has expired but the engine has not noticed yet.
+		// This watch already reports a loss of quorum in that state. If the lease or vote is renewed before the
+		// engine notices, the engine publishes no new view. Without polling, the watch would then not report that
+		// quorum is back.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

@@ -31,10 +31,11 @@ type Arbiter interface {
 	Entries() []messaging.CmapEntry
 }
 
-// A Poll function passes the quorum device's decision to the engine. The cast parameter is true if
-// this node has the device's vote. The engine applies the decision before the call returns. A
-// granted vote counts only if it is for the current ring. A withdrawn vote also counts for an
-// earlier ring: if this node is still quorate only because of that vote, it loses quorum.
+// A Poll function tells the engine whether the quorum device gives this node its vote in the given ring. The engine
+// applies the decision before the call returns.
+//
+// The engine ignores a vote that is granted for an earlier ring, but it does honor a withdrawal for an earlier ring.
+// If this node is still quorate only because of the withdrawn vote, it loses quorum.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -93,13 +94,13 @@ type arbitration struct {
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// The stayed field lists the members of the published quorum view that have not been separated
-	// from this node since that view was calculated. The installed field is the number of tokens
-	// that had been accepted when the latest ring was installed.
+	// The stayed field lists the nodes that have been in a ring with this node ever since the current quorum view was
+	// calculated. The installed field records the count of accepted tokens at the moment when the latest ring was
+	// installed.
 	stayed    []messaging.NodeID
 	installed uint64
-	// The inRing field is the last time at which the node was seen in a ring or was able to form
-	// one. For the stalled field, see ArbiterView.Stalled.
+	// The inRing field is the last time at which this node was in a ring, or at least was not waiting for its disk.
+	// The stalled flag is set once the node has waited for too long; see ArbiterView.Stalled.
 	inRing  time.Duration
 	stalled bool
 	// The unregistered flag is set once an administrator has removed the running device's vote.
@@ -126,9 +127,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// Do not clear a.denied here. If the device refused its vote for the previous ring, this node
-	// must stay inquorate. Clients still see the quorum view of an older ring, and the device may
-	// have given its vote to another partition since then.
+	// Do not clear a.denied here: a node that was refused the quorum device's vote must stay inquorate while the new
+	// ring synchronizes. Clearing the flag would make an older ring's quorum view valid again, although the device
+	// may have given its vote to another partition since then.
 	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
@@ -212,9 +213,9 @@ func (e *Engine) renewLease() {
 	}
 }
 
-// extendLease renews the lease on the previous ring's quorum view while a new ring is
-// synchronizing. It does so only if the members of that view that are still connected to this node
-// have enough votes for quorum.
+// extendLease keeps the quorum lease from expiring while a new ring is synchronizing. During that time, clients still
+// see the previous ring's quorum view. The lease is extended only if enough members of that ring are still connected
+// to this node to form a quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {

@@ -42,8 +42,8 @@ func (d *memoryDisk) Write(block int, data []byte) error {
 	return nil
 }
 
-// diskLab starts three nodes with a quorum disk that has two votes. Each node opens the disk later
-// than the node before it, by the given lag. Node 1 is first and becomes the disk's leader.
+// diskLab starts three nodes with a quorum disk that has two votes. The nodes open the disk one after another, with
+// the given delay between them. Node 1 is first and becomes the disk's leader.
 func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 	t.Helper()
 	shared := &memoryDisk{data: make([]byte, disk.Used(3)*disk.BlockSize)}
@@ -77,8 +77,8 @@ func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T,
 	}
 }
 
-// watchFor returns a flag that is set once a node publishes a view with the given number of
-// members and the given quorum. A size of 0 matches every view.
+// watchFor watches a node's quorum views in the background. It returns a flag that is set once a view has the given
+// number of members and the given quorum state. A size of 0 matches any number of members.
 func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, quorate bool) *atomic.Bool {
 	t.Helper()
 	w, err := l.Nodes[id].Bus.WatchQuorum(t.Context())

@@ -73,8 +73,8 @@ func (s *allowedSources) allow(id messaging.NodeID, src netip.Addr) bool {
 	return ok && (!s.strict || addrs[src.Unmap()] != 0)
 }
 
-// allowOn reports whether a node may send from an address on the given link. A packet that
-// arrives on one link must not count as a heartbeat on another.
+// allowOn reports whether a node may send from an address on the given link. The check is per link, so that a packet
+// from one of the node's links cannot make another link appear alive.
 func (s *allowedSources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
@@ -154,8 +154,8 @@ func (e *Engine) checkRaisedVotes(next quorum.Config) error {
 	return e.votes.CheckExpected(want)
 }
 
-// stageDraft makes this node accept packets from nodes that have already applied the new
-// configuration. The running configuration stays in effect.
+// stageDraft prepares for a reload by accepting the new configuration's key and addresses in addition to the current
+// ones. This node can then hear nodes that switch before it does. The running configuration stays in effect.
 func (e *Engine) stageDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {

@@ -339,7 +339,8 @@ func (e *Engine) handle(ev any) {
 	}
 }
 
-// maxTodo is the largest capacity of the todo slice that is kept for the next step.
+// maxTodo limits the memory that the event queue Engine.todo retains. If the slice's capacity has grown beyond this
+// limit, the slice is released instead of being reused.
 const maxTodo = 4096
 
 // step passes an event to the Totem state machine, executes the resulting actions, and then sends

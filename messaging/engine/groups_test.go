@@ -120,9 +120,8 @@ func TestEachOfManyGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 	})
 }
 
-// Two members are on another node, and one of them does not read its events. That member
-// must delay neither the sender nor the other member, and the group must be told that it
-// has left.
+// A group has a sender on node 1 and two receivers on node 2. One receiver never reads its events. It must be removed
+// from the group without delaying the other two members, and the group must be told that it has left.
 func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

@@ -181,7 +181,7 @@ func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 				synctest.Wait()
 				cut := time.Now()
 				l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst })
-				time.Sleep(10 * time.Second) // simulated time; the ring has changed long before this
+				time.Sleep(10 * time.Second) // simulated time; more than enough for a new ring to form
 				if x, ok := m.findFirst(cut.Add(1), func(viewChange) bool { return true }); ok {
 					t.Fatalf("the change is visible before the device has answered: %+v", x)
 				}

@@ -59,7 +59,7 @@ func (e *Engine) tryHandleInline(ev any) bool {
 	e.handle(ev)
 	if e.fatalErr != nil {
 		t.open = false
-		t.failed <- struct{}{} // does not block, because it is sent only once
+		t.failed <- struct{}{} // cannot block, because the engine fails only once
 	}
 	return true
 }

@@ -7,11 +7,13 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's ports stay open if it crashes. The choice affects
-// how soon peers declare this node dead. They wait for Link.RefusedSilence if its port is closed,
-// and for Link.NodeLimit if the port is open but silent. The method picks the longer wait, so a
-// short token timeout means closed ports. The peers must wait at least RefusedSilence, because in a
-// cluster without fencing this node needs that time to stop its resources.
+// keepPortsIfUseful decides whether this daemon's UDP ports stay open if it crashes. It chooses whichever makes the
+// peers wait longer before they declare this node dead. Peers wait for Link.RefusedSilence if the ports are closed,
+// and for Link.NodeLimit if the ports are open but silent. NodeLimit depends on the token timeout, so the ports are
+// closed if that timeout is short.
+//
+// After a crash, the peers must wait for at least Link.RefusedSilence. In a cluster without fencing, this node needs
+// that time to stop its resources.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

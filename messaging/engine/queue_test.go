@@ -39,7 +39,8 @@ func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 	}
 }
 
-// A step wakes a reader once, after all of the step's events have been queued.
+// Adding events to a queue must not wake its reader. The engine wakes the reader once it has finished a processing
+// step, and the reader must then get all events in one batch.
 func TestReaderIsWokenOncePerStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newEventQueue()

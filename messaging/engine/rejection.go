@@ -59,10 +59,9 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event belongs to the synchronization of a ring. The engine
-// discards such events from its queue when it installs a new ring, because they refer to the old
-// ring. They can still be queued if a single step delivers the old ring's last sync message and
-// also installs the new ring.
+// isSyncEvent reports whether an event belongs to the synchronization that follows a ring change. When the engine
+// installs a new ring, it discards any such events that are still queued, because they refer to the old ring. This
+// happens if one input both completes the old ring's synchronization and installs the new ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

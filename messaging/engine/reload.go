@@ -23,10 +23,9 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is how long the old key and addresses are still accepted after a successful reload.
-	// It is also how long the new key and addresses are still accepted after a failed reload. A
-	// node that was partitioned during the reload may have applied a configuration that the other
-	// nodes rejected, or the reverse. The overlap lets that node rejoin.
+	// Overlap is how long a node accepts both the old and the new key and addresses after a reload, whether the
+	// reload succeeded or failed. A node that was partitioned during the reload may end up with a different
+	// configuration than the other nodes. Accepting both lets that node rejoin.
 	Overlap = 10 * time.Second
 )
 

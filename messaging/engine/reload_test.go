@@ -513,9 +513,9 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	})
 }
 
-// A reload changes the addresses, and one node misses the deciding vote. That node is
-// still at its old address after the others have moved, and they must retransmit the vote
-// to it.
+// A reload changes all addresses, and one node misses the last vote, which commits the reload. The other nodes switch
+// to their new addresses while that node still uses its old one. They must still be able to retransmit the vote to
+// it.
 func TestAddressReloadSurvivesDelayedFinalVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)

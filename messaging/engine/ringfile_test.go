@@ -61,8 +61,8 @@ func TestRingFileRecreatesDeletedDirectory(t *testing.T) {
 	}
 }
 
-// A node must store a new ring number whenever another node starts. If that needed a new file, a node with a
-// full disk would leave the ring and be fenced.
+// Saving a ring number must overwrite the existing file, so that it works on a full disk. A node saves a new number
+// whenever another node starts. If the save failed, the node would leave the ring and be fenced.
 func TestRingNumberIsSavedWithoutNewFile(t *testing.T) {
 	f := NewRingFile(t.TempDir(), 7, time.Now)
 	save := func(seq uint64) os.FileInfo {

@@ -36,9 +36,9 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// If not every node has exactly one vote, the parser disables last_man_standing and therefore does
-// not enable wait_for_all. The engine must then not lower the expected votes either. If it did,
-// restarted nodes would not wait for all nodes and could form a second quorate partition.
+// The engine must ignore last_man_standing unless every node has exactly one vote. With other votes, the
+// configuration parser disables that option, along with the wait_for_all that it implies. If the engine still lowered
+// the expected votes, nothing would stop restarted nodes from forming a second quorate partition.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32
@@ -81,7 +81,7 @@ func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	}
 }
 
-// A logSearch is a log destination that notes whether a text has been written.
+// A logSearch is a log writer that records whether a given string has appeared in the log.
 type logSearch struct {
 	text  string
 	found atomic.Bool

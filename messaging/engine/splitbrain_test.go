@@ -118,9 +118,9 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// Node 1 is partitioned from nodes 2, 3 and 4, which makes node 2 their tie breaker. One of those
-// three nodes then loses contact with the other two before it receives the last sync message, so it
-// misses that change. It forms a ring with node 1. At most one of the two halves may be quorate.
+// An even split must leave at most one half quorate, even if a node has missed a change of the tie breaker. First,
+// node 1 is cut off, so nodes 2, 3 and 4 make node 2 their tie breaker. One of these three nodes is cut off just
+// before the change completes, and still regards node 1 as the tie breaker. That node then forms a ring with node 1.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -131,8 +131,9 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// The node that sends the last sync message is the first to count the votes. At
-				// this point, the message has not reached the network yet.
+				// Split the network as soon as the first node has counted the votes. That node is the sender of the
+				// last sync message and has not transmitted the message yet, so the other side of the split never
+				// receives it.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {
@@ -205,7 +206,8 @@ func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
 	})
 }
 
-// The cluster shrinks from four nodes to one, and then all nodes return.
+// With last_man_standing, a cluster must keep quorum while it shrinks from four nodes to one, and while the nodes
+// return one by one.
 func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := votingLab(t, 4, "last_man_standing: 1\nauto_tie_breaker: 1", nil)

@@ -52,10 +52,9 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 	}
 }
 
-// The local disk of node 1 hangs, so node 1 cannot store a ring number. Node 1 then cannot form a
-// ring after a restart, either its own or that of another node that returns with a higher ring
-// number. The other nodes must get the quorum device's vote without node 1. Node 1 must get the
-// vote again when its disk recovers.
+// A node that cannot form a ring must not keep the other nodes from getting the quorum device's vote. In this test,
+// node 1's local disk hangs, and then either node 1 or node 3 restarts. Node 1 now has to store a higher ring number
+// before it can form a ring, but the write blocks. When its disk recovers, node 1 must get the vote again.
 func TestNodeThatCannotFormRingDoesNotBlockDeviceVote(t *testing.T) {
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {

@@ -64,8 +64,9 @@ func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
 	})
 }
 
-// Node 1 has quorum with the device's vote, and node 2 starts and joins it. The vote reaches node 2
-// only after the ring's votes have been counted. That must not leave node 2 waiting for node 3.
+// In a three-node cluster with wait_for_all, node 1 is alone and has quorum with the quorum device's vote. Node 2
+// starts and joins it, but gets the device's vote only after the ring's votes have been counted. Node 2 must still
+// become quorate, without waiting for node 3.
 func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
@@ -86,9 +87,9 @@ func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
 	})
 }
 
-// One of four nodes is lost, and the other three are quorate without the quorum device. The device
-// takes several seconds to decide about their new ring, as it does with heuristics or a new disk
-// leader. Meanwhile a second node leaves. The last two nodes must wait for the device instead of
+// One of four nodes is lost, and the other three are quorate without the quorum device. The device takes several
+// seconds to vote for their new ring, as a real device does when it runs heuristics or elects a new disk leader.
+// Meanwhile a second node leaves, so the last two nodes need the device's vote. They must wait for it instead of
 // losing quorum.
 func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -48,9 +48,8 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 	}
 }
 
-// afterStep updates the counters after the Totem state machine has processed an event. The
-// parameters before and lost hold the protocol state and the number of lost tokens as they were
-// before the event.
+// afterStep updates the counters after the Totem state machine has processed an event. The caller passes in the
+// protocol state and the count of lost tokens from before the event.
 func (t *trafficStats) afterStep(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {

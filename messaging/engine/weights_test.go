@@ -146,8 +146,8 @@ func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	})
 }
 
-// All nodes start while the arbitration server is unreachable. As in corosync, wait_for_all waits
-// for all expected votes, including those of the device.
+// If all nodes start while the arbitration server is unreachable, wait_for_all must withhold quorum. As in corosync,
+// the option waits for all expected votes, including those of the quorum device.
 func TestWaitForAllOptionAlsoWaitsForQuorumDevice(t *testing.T) {
 	withControl(t, func(t *testing.T, unreachable bool) {
 		w := newWitness()

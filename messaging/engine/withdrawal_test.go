@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// Nodes 1 and 2 are quorate with the device's vote, and node 2 leaves. Before the device has learned
-// of the new ring, it withdraws the vote from the old ring in order to give it to another partition.
+// Nodes 1 and 2 are quorate with the quorum device's vote, and node 2 leaves. The device does not know of node 1's
+// new ring yet, and withdraws the vote from the old ring in order to give it to another partition. Node 1 must lose
+// quorum immediately.
 func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
@@ -36,9 +37,9 @@ func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	})
 }
 
-// The previous ring had all nodes, so it was quorate without the quorum device. After the ring has
-// changed, the device withdraws its vote from that previous ring. The withdrawal does not apply to
-// the new ring, and must not interrupt quorum.
+// One of two nodes leaves, and the quorum device then withdraws its vote from the old two-node ring. The remaining
+// node must keep quorum, because the old ring did not need the vote and the withdrawal does not apply to the new
+// ring.
 func TestQuorumLastsIfPreviousRingDidNotNeedWithdrawnVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")

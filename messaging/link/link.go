@@ -21,9 +21,9 @@ type Config struct {
 	// Limit is how long a link may be silent before it counts as down, provided that the
 	// peer is still heard on another link.
 	Limit time.Duration
-	// NodeLimit is how long a peer must be silent on all links before it counts as dead. The value
-	// is close to the token timeout, so a pause or network outage that the token survives is not
-	// mistaken for a dead node.
+	// NodeLimit is how long a peer must be silent on all links before it counts as dead. The value is close to the
+	// token timeout. A pause or network outage that is too short to break the ring is therefore not mistaken for a
+	// dead node.
 	NodeLimit time.Duration
 	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
 	// daemon is assumed to be dead. Any packet from the peer resets the count.
@@ -211,9 +211,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// The returned field is the time left in a grace period during which no peer is declared dead.
-	// The period starts when a peer is heard again after being silent for almost Config.NodeLimit.
-	// That suggests that an outage is ending, so the other silent peers may be about to return too.
+	// After a network outage, peers are heard again one by one. So when one peer is heard after being silent for
+	// almost Config.NodeLimit, the others get a grace period in which they are not declared dead. This field holds
+	// the time left in that period.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -317,7 +317,7 @@ func timestamp(now time.Duration) uint32 { return uint32(now / time.Microsecond)
 // and the peer must reply to it.
 func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good}
-	if size <= p.mtu.size { // losing a larger probe says nothing about link quality
+	if size <= p.mtu.size { // the loss of a probe above the path MTU says nothing about link quality
 		p.seq++
 		b.Seq = p.seq
 	}
@@ -348,9 +348,9 @@ func (c *Core) Sent(peer messaging.NodeID, link int) {
 	}
 }
 
-// Settled reports whether [Core.Heard] and [Core.Sent], in that order, would have no effect for a
-// link to a peer. The caller can then skip those calls. Typically, only the first call after each
-// tick has an effect.
+// Settled tells the caller which calls it can skip for a link to a peer. The first result is true if [Core.Heard]
+// would have no effect, and the second if [Core.Sent] would have none. Typically, only the first call to each method
+// after a tick has an effect.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {

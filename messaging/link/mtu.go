@@ -26,11 +26,11 @@ const (
 	// searchRounds is how many times path MTU discovery tries each size. One attempt is
 	// not enough, because a probe can be lost for reasons other than its size.
 	searchRounds = 3
-	// confirmEvery is the number of heartbeat intervals between probes that confirm the current
-	// path MTU. An unanswered probe is repeated after two thirds of an interval, up to
-	// maxUnanswered times. If a path starts to drop large packets, the probes therefore reveal that
-	// within four intervals. Those four intervals must be shorter than the token timeout, because a
-	// node leaves the ring if it misses packets for that long.
+	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
+	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
+	//
+	// With these values, a drop in the path MTU is detected within four heartbeat intervals. Detection must take less
+	// than the token timeout, because a node leaves the ring if it misses packets for that long.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.

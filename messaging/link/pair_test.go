@@ -216,8 +216,8 @@ func FuzzBeat(f *testing.F) {
 	})
 }
 
-// If a path starts dropping large packets, both sides must notice within a token
-// timeout, before a node that is missing messages leaves the ring.
+// If a path starts dropping large packets, both sides must lower the path MTU within one token timeout. After that
+// time, the node that misses the packets would leave the ring.
 func TestMTUBlackHoleIsDetectedWithinTokenTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const token = time.Second

@@ -60,7 +60,7 @@ const MaxBeats = qualityBeats
 // quality counts the heartbeats of a peer that were lost on one link.
 type quality struct {
 	last  uint32 // highest sequence number received
-	seen  uint32 // bit n is set if heartbeat last-n arrived
+	seen  uint32 // bit n is set if the heartbeat with sequence number (last - n) arrived
 	known int    // number of valid bits in the bitmap of received heartbeats
 	good  bool
 }
@@ -190,10 +190,9 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose returns the links on which to send a packet to a peer. Most packets use the links from
-// [Core.Route]. If the vital parameter is true, the packet uses all links on which the peer is
-// heard. A token also uses all those links while any link shows signs of loss. That prevents this
-// failure:
+// Choose returns the links on which to send a packet to a peer. Most packets use the links from [Core.Route]. A
+// packet that the caller marks as vital is sent on all links on which the peer is heard. A token is treated as vital
+// as soon as any link shows signs of loss. Otherwise the token could time out, as in this example:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.

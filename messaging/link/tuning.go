@@ -14,8 +14,8 @@ type Tuning struct {
 	// Interval and Limit override the fields of [Config] that have the same names. A Limit
 	// above Config.NodeLimit has no effect.
 	Interval, Limit time.Duration
-	// Beats is the number of heartbeats that must arrive before the link counts as good. Samples is
-	// the number of probe replies over which the link's latency is averaged.
+	// Beats is the number of heartbeats that must be observed, with almost none of them lost, before the link counts
+	// as good. Samples is the number of probe replies over which the link's latency is averaged.
 	Beats, Samples int
 }
 

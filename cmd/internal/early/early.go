@@ -4,9 +4,9 @@
 // Package early configures the Go runtime for a short-lived tool. Importing it limits the program
 // to one processor and turns off memory profiling.
 //
-// Go initializes this package before most others, because it imports only the runtime. That is the
-// cheapest time to remove a processor. Later, the runtime would also have to flush the allocation
-// cache that the other packages have filled, which takes about a tenth of a tool's CPU time.
+// Go initializes this package before most others, because it imports only the runtime. Lowering GOMAXPROCS is
+// cheapest at that point. If it were lowered later, the runtime would also have to flush the allocation cache that
+// the other packages fill during their initialization. That flush takes about a tenth of a tool's CPU time.
 package early
 
 import "runtime"

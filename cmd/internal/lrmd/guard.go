@@ -22,8 +22,8 @@ func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func
 	}
 	dog.Inherit()
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End, Close: dog.Close}
-	// Report the progress of the start through env.Stopping. That method is named for shutdown, but
-	// it can extend systemd's start timeout as well.
+	// Report startup progress to systemd, so that it extends the start timeout. Despite its name, env.Stopping works
+	// during startup too.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())

@@ -92,7 +92,7 @@ func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 			err = unix.Munlockall()
 		}
 		debug.FreeOSMemory()
-		cycles++ // FreeOSMemory ran a collection
+		cycles++ // count the garbage collection that FreeOSMemory ran
 		if locked {
 			err = errors.Join(err, lockPages())
 		}
