@@ -77,7 +77,7 @@ func TestWatchReturnsExistingKeysThenChanges(t *testing.T) {
 	})
 }
 
-func TestWatchWithoutKeysReturnsImmediately(t *testing.T) {
+func TestWatchReturnsImmediatelyIfNoKeysMatch(t *testing.T) {
 	w, err := New().Watch("none.")
 	if err != nil {
 		t.Fatal(err)

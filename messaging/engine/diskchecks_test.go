@@ -21,7 +21,7 @@ import (
 // heuristics fail. The other node must get the vote. The leader must therefore rerun its heuristics
 // after the split. If it relied on their last periodic result, it would fence the healthy node, and
 // then resign when the heuristics next ran.
-func TestDiskLeaderRunsHeuristicsBeforeItWinsSplit(t *testing.T) {
+func TestQuorumDiskLeaderRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")
 		shared := &memoryDisk{data: make([]byte, disk.Used(2)*disk.BlockSize)}

@@ -90,7 +90,7 @@ func TestMajorityIsQuorateAfterReloadRedistributesVotes(t *testing.T) {
 // A reload moves two votes from node 3 to node 1 while all nodes are present. The expected votes
 // stay the same. Node 3 is partitioned from the others just before the last node agrees to the
 // reload, so it keeps the old votes. At most one partition may be quorate.
-func TestQuorumStaysUniqueIfReloadOfVotesIsInterrupted(t *testing.T) {
+func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		l := reweighedLab(t, []uint32{1, 1, 3}, []uint32{3, 1, 1})
 		gate := l.gate(1)

@@ -40,7 +40,7 @@ func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 // One of two nodes leaves, and the quorum device then withdraws its vote from the old two-node ring. The remaining
 // node must keep quorum, because the old ring did not need the vote and the withdrawal does not apply to the new
 // ring.
-func TestQuorumLastsIfPreviousRingDidNotNeedWithdrawnVote(t *testing.T) {
+func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
 		previous := device.view.Load().Ring

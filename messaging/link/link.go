@@ -348,7 +348,7 @@ func (c *Core) Sent(peer messaging.NodeID, link int) {
 	}
 }
 
-// Settled tells the caller which calls it can skip for a link to a peer. The first result is true if [Core.Heard]
+// Settled reports which calls the caller can skip for a link to a peer. The first result is true if [Core.Heard]
 // would have no effect, and the second if [Core.Sent] would have none. Typically, only the first call to each method
 // after a tick has an effect.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {

@@ -104,9 +104,8 @@ func TestClassicLogFiltersBySubsystem(t *testing.T) {
 	}
 }
 
-// announce has the same name as the engine's function that writes log messages. The
-// sourceLocked method skips functions with this name when it looks for the origin of a
-// message.
+// The announce function imitates the engine's logging helper and must have the same name. ClassicLog skips stack
+// frames with that name when it looks for the source location of a message.
 func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})
 }

@@ -79,8 +79,9 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	return err
 }
 
-// defaultSyncTimeout returns the default of quorum.device.sync_timeout. A device may decide only after every partition
-// has formed its ring. Behind a one-way link, one partition needs much longer for that than the other.
+// defaultSyncTimeout returns the default for quorum.device.sync_timeout. A quorum device may be unable to vote until
+// every partition has formed its ring, so the timeout must cover the slowest partition. If a link fails in only one
+// direction, one partition takes much longer to form its ring than the other.
 func defaultSyncTimeout(cfg *engine.Config) time.Duration {
 	t := cfg.Totem
 	t.Derive()
@@ -119,7 +120,7 @@ func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heurist
 	checkLimit := d.Heuristics.Timeout.Millis(cfg.Device.Timeout / 2)
 	cfg.Device.Failover = core.Failover()
 	if len(checks.Checks) > 0 {
-		cfg.Device.Failover += checkLimit // The leader may resign only when its heuristics time out.
+		cfg.Device.Failover += checkLimit // a failing leader might not resign until its heuristics time out
 	}
 	if cfg.Device.Failover > cfg.Device.SyncTimeout {
 		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A node that receives nothing still sends heartbeats. Its peers therefore wait for the token for the extended timeout,
-// and then for the consensus timeout, before they form a ring without it.
+// These tests check the timeouts for a node that can send but cannot receive. Removing such a node is slow, because
+// its heartbeats make it look alive. Its peers wait for the token timeout, its extension for slow members,
+// and the consensus timeout before they form a ring without it.
 
 // forEachToken runs a test on two nodes with an arbitration server, for a range of token timeouts.
 func forEachToken(t *testing.T, test func(t *testing.T, ring totem.Config, device engine.DeviceConfig)) {
@@ -36,7 +37,7 @@ func forEachToken(t *testing.T, test func(t *testing.T, ring totem.Config, devic
 	}
 }
 
-func TestWatchdogLeaseOutlastsTheRemovalOfADeafNode(t *testing.T) {
+func TestWatchdogAllowsTimeToRemoveNodeThatCannotReceive(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, _ engine.DeviceConfig) {
 		pause, lease := ring.Token+ring.Patience+ring.Consensus, ring.Token+2*ring.Consensus+time.Second
 		if pause > lease {
@@ -45,8 +46,9 @@ func TestWatchdogLeaseOutlastsTheRemovalOfADeafNode(t *testing.T) {
 	})
 }
 
-// The deaf node forms its ring first. The server decides only when the other node has formed a ring too.
-func TestDeafNodeWaitsForTheVoteUntilItsPeerHasARing(t *testing.T) {
+// A node that cannot receive forms its new ring sooner than its peer does. The arbitration server votes only after
+// both have formed a ring, so the quorum device's sync timeout must be longer than the difference.
+func TestDeviceSyncTimeoutCoversOneWayLinkFailure(t *testing.T) {
 	forEachToken(t, func(t *testing.T, ring totem.Config, device engine.DeviceConfig) {
 		if lag := ring.Patience + ring.Consensus; lag >= device.SyncTimeout {
 			t.Errorf("the peer needs %v longer, but the node waits for %v", lag, device.SyncTimeout)

@@ -89,7 +89,7 @@ func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	await(t, b.realNode, 2)
 	next := confText(36, 3, " token: 2500\n netmtu: 1300\n")
 
-	// One node's file has an error on line 4.
+	// If one node's file has an error, the reload must fail and report the node and the line.
 	a.write(t, next)
 	b.write(t, strings.Replace(next, "transport: udpu", "transport: tcp", 1))
 	_, err := a.Bus(1).Reload(t.Context())
@@ -97,14 +97,14 @@ func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	// One node's file was not updated.
+	// If one node still has the old file, the reload must fail and report the setting that differs.
 	b.write(t, old)
 	_, err = a.Bus(1).Reload(t.Context())
 	want = "node 2: " + b.source.ConfPath + ": nodelist.node.2.name is not set here, node3 on node 1"
 	if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	// One node's key was not updated.
+	// If one node still has the old authkey, the reload must fail and report that the keys differ.
 	b.write(t, next)
 	if err := os.WriteFile(a.source.KeyPath, bytes.Repeat([]byte{7}, 256), 0o600); err != nil {
 		t.Fatal(err)

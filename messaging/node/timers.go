@@ -46,11 +46,14 @@ func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	return t
 }
 
-// tokenPatience returns how much longer a node waits for a late token while all members are still sending heartbeats.
-// With the default token timeout, that is two more timeouts, and the total wait is close to corosync's default timeout.
+// tokenPatience returns the extra time that a node waits after the token timeout if all members are still sending
+// heartbeats. By default, the extra time is twice the token timeout, which brings the total close to corosync's
+// default token timeout.
 //
-// A member that receives nothing sends heartbeats too, so the ring pauses for this time before it removes that member.
-// The watchdog lease of the other members allows for one extra consensus timeout, which therefore limits a long wait.
+// The extra time is capped at the consensus timeout or two seconds, whichever is longer. If a member can send
+// heartbeats but cannot receive, the ring stalls for the whole extra time before it removes that member. The
+// watchdogs of the other members must not fire meanwhile, and their lease has a margin of about one consensus
+// timeout.
 func tokenPatience(t totem.Config) time.Duration {
 	t.Derive()
 	return min(2*t.Token, max(t.Consensus, 2*time.Second))

@@ -10,8 +10,8 @@
 // no version in common do not communicate. The commit token collects the versions that
 // all members of the new ring support, and the ring uses the highest one.
 //
-// If ranges overlap pairwise, they all have a version in common. So if every pair of
-// nodes is compatible, there is always a version for a ring of all of them.
+// It is enough to check compatibility between pairs of nodes. If every two version ranges overlap, some version lies
+// in all of the ranges, so the whole ring can use that version.
 //
 // Formats that must be readable before a version is negotiated never change, except by
 // appending fields, which older nodes ignore. These are the packet header of package

@@ -11,9 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The server withdraws the vote from a ring that the node has just left. The server takes the reply
-// as proof that the vote is no longer in use, so the node must drop the vote before it replies.
-func TestWithdrawalForPreviousRingIsAppliedBeforeReply(t *testing.T) {
+// If the server withdraws its vote, the node must drop the vote before it replies, even if the withdrawal names a
+// ring that the node has just left. The server takes the reply as proof that the vote is no longer in use.
+func TestClientDropsWithdrawnVoteBeforeReplying(t *testing.T) {
 	for name, mode := range map[string]Mode{"heuristics are running": Sync, "report is in transit": Off} {
 		t.Run(name, func(t *testing.T) {
 			cfg := nodeOf(&datadriven.TestData{})

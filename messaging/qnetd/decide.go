@@ -135,10 +135,9 @@ func (r *clientReports) matches(other *clientReports) bool {
 
 // contenders returns the partitions that compete for the vote. They all have the same nodelist.
 //
-// The reference nodelist is that of the nodes that last had the vote, and partitions with a
-// different nodelist are left out. A node that missed a change of the nodelist, or was removed from
-// it, therefore cannot get the vote or keep the other nodes from getting it. With ffsplit,
-// partitions with fewer than half of the nodes are left out too. The result ok is false if the
+// If any of the nodes that last had the vote are connected, only partitions with the same nodelist as theirs may
+// compete. A node with an outdated nodelist, such as a removed node, therefore can neither get the vote nor block it.
+// With the ffsplit algorithm, a partition also needs at least half of the nodes. The second result is false if the
 // remaining partitions still have different nodelists.
 func contenders(k *cluster) (parts []*partition, ok bool) {
 	parts = partitions(k)

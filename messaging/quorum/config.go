@@ -133,9 +133,8 @@ type Info struct {
 	// the node with the highest Epoch was quorate most recently.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the number of the ring in which the expected votes were last lowered, or 0 if they
-	// never were. If Base is not 0, a member's votes count only if the member has been quorate in
-	// ring Base or in a later ring.
+	// Base is the number of the ring in which the expected votes were last lowered, or 0 if they never were. Once
+	// they have been lowered, a member's votes count only if the member has been quorate in that ring or a later one.
 	Base uint64
 	// The Memory field holds what the sender knows about the quorum rules. Nodes that run an older
 	// Quorate release, which has no rules, leave it nil and use the Tie and Base fields instead.

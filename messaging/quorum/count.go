@@ -191,8 +191,8 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// Mark the member as informed (see Memory.Informed), because its announced Memory may
-			// be outdated. By now, every member has confirmed a rule.
+			// Every member has confirmed a quorum rule by now, so set Memory.Informed for this member. The flag may
+			// still have been false when the member last announced its state.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

@@ -5,8 +5,8 @@ package quorum
 
 import "testing"
 
-// auto_tie_breaker is disabled while the number of votes is odd. A reload that adds a fourth node
-// must enable it on the running nodes, as it is enabled on the new node.
+// The option auto_tie_breaker is disabled while the number of votes is odd. When a reload adds a fourth node, the
+// three running nodes must enable the option, so that they agree with the new node.
 func TestTieBreakerAppliesAfterReloadMakesVotesEven(t *testing.T) {
 	b, first := newTestCluster(), nodeIDs{1, 2, 3}
 	odd, _ := Config{Votes: 1, ExpectedVotes: 3, AutoTieBreaker: true}.Normalize()

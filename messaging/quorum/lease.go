@@ -9,26 +9,24 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// A node's lease starts at the second-to-last time that the node received the token. The token has
-// made a full rotation since then, so every other member has received the token after the lease
-// started. To outlast the leases of all other members, a node therefore waits for one lease length
-// from the time at which it last received the token. [Lease.Margin] is added to that wait to allow
-// for clock drift.
+// A lease is measured from the second-to-last time that its node received the token. The token has made a full
+// rotation since then, so every other member received the token after the lease began.
+//
+// A node can therefore tell when the leases of all other members have expired: at the latest, one lease length after
+// it last received the token itself. It adds [Lease.Margin] to that time to allow for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// After a node leaves a ring, it keeps that ring's quorum view until a later ring's view
-	// replaces it. During that time, parted is true. The started field then holds the start of the
-	// lease on the old ring, and the ended field holds the time at which the node last received the
-	// token.
+	// These fields apply while the node has left a ring but still uses that ring's quorum view, because no newer view
+	// has arrived. The parted flag is true during that time. The two timestamps record when the lease on the old view
+	// began, and when the node last received the token before it left.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// A ring's quorum view can be delivered after the node has already left the ring. These fields
-	// keep what is needed for that case. The gone flag is set once the node has left the most
-	// recently installed ring. The lateAlone flag is set if the node was that ring's only member,
-	// and the late field holds the start of the lease on that ring.
+	// These fields describe the most recently installed ring after the node has left it. They are needed because that
+	// ring's quorum view may still be delivered. In order, they record whether the node has left the ring, whether it
+	// was the only member, and when its lease on the ring began.
 	gone, lateAlone bool
 	late            time.Duration
 	// The act field is the earliest time at which the node may act on its quorum. Until then, a
@@ -50,7 +48,8 @@ const driftDivisor = 64
 //  2. Node 3 restarts and joins node 2. Neither of them has lost a member.
 //  3. Node 1 has not noticed yet.
 //
-// A starting node therefore waits as if it had just lost a member.
+// A starting node therefore waits for a full lease length before it acts on its quorum, as it does after losing a
+// member.
 func NewLease(length, now time.Duration) Lease {
 	l := Lease{length: length, alone: true}
 	l.act = l.allExpiredBy(now)
@@ -74,9 +73,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // The Part method records that the node has left its ring to form a new one. Later tokens belong to
 // the next ring.
 //
-// The wait for other members' leases is measured from the last token of the ring being left. This
-// applies even if this node never received that ring's quorum view, because other members may have
-// received the view and may still rely on it.
+// If members are lost, this node must wait for their leases to expire. The wait starts when this node last received
+// the token of the ring that it is leaving. It applies even if this node never received that ring's quorum view,
+// because other members may have received the view and may still rely on it.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -129,16 +128,15 @@ func (l *Lease) View() {
 // may call [Lease.Extend]. By then, every other member has installed that ring too.
 const SettledTokens = 2
 
-// Extend lets the tokens of the most recently installed ring renew the lease on the previous quorum
-// view, which stays in use until that ring has been synchronized. Synchronization waits for the
-// lease of any lost member to expire. Without Extend, the leases of the surviving nodes would
-// expire during that wait.
+// Extend renews the lease while a new ring is synchronizing. During that time, the node still uses the previous
+// ring's quorum view, and the new ring's tokens do not renew the lease on that view by themselves. Synchronization
+// waits until the leases of lost members have expired, so without this method the survivors' leases would expire too.
 //
-// The caller must first check that the members that stayed connected to this node have enough votes
-// for quorum (see [Core.KeepsQuorum]). Any other quorate partition must then contain one of those
-// members. That member waits for a full lease length after its last token on this ring, so the
-// extension is safe. An expired lease is not extended, because another partition may already have
-// acted on its own quorum.
+// The caller must first check that the members that stayed connected to this node have enough votes for quorum (see
+// [Core.KeepsQuorum]). This makes the extension safe. Another partition can then become quorate only if one of those
+// members moves to it, and that member first waits for a full lease length after its last token on this ring.
+//
+// An expired lease is not extended, because another partition may already have acted on its own quorum.
 func (l *Lease) Extend(now time.Duration) {
 	if l.parted && !l.gone && l.Valid(now) {
 		l.started = max(l.started, l.before)

@@ -153,8 +153,8 @@ func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 	}
 }
 
-// A ring's quorum view can be delivered late, with the ring's last messages, when the
-// token of the next ring is already circulating.
+// A ring's quorum view can be delivered late, when the token of the next ring is already circulating. The lease on
+// that view must be measured from the old ring's tokens, and the next ring's tokens must not renew it.
 func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)

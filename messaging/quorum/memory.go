@@ -11,8 +11,8 @@ type Memory struct {
 	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
 	// rule that has been proposed to replace it, and that may already be in effect on other nodes.
 	Rule, Next Rule
-	// The Informed flag is set once any rule has taken effect on the node since its daemon started.
-	// Until then, the node may be unaware of a rule that it confirmed before the restart.
+	// The Informed flag is set once a quorum rule has taken effect on the node since its daemon started. While the
+	// flag is clear, the node may have confirmed a rule in an earlier run and forgotten it when it restarted.
 	Informed bool
 	// Target is the value to which the expected votes are being lowered, or 0 if they are not being
 	// lowered.

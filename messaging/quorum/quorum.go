@@ -40,9 +40,9 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// olderTie is the tie breaker node that was chosen by nodes of an older Quorate release without
-	// rules. It comes from the latest quorate membership that any member remembers, and is 0 if
-	// that membership had no such nodes. It is reset to 0 once the current membership is quorate.
+	// olderTie is needed during a rolling upgrade. Nodes of older Quorate releases choose their tie breaker without a
+	// [Rule], and this field holds the node that they chose in the latest quorate membership known to any member. It
+	// is 0 if that membership had no older nodes, and is reset to 0 once the current membership is quorate.
 	olderTie messaging.NodeID
 
 	accepted bool // the rules, or an administrator, allow this membership to be quorate
@@ -153,15 +153,14 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// Ignore the votes of restarted members if the expected votes can shrink and wait_for_all is
-	// set. A restarted member may have forgotten that it agreed to lower the expected votes in
-	// another partition. Without wait_for_all, those votes have to count, because the cluster must
-	// become quorate as soon as a majority of its nodes have started.
+	// If the expected votes can shrink, a restarted member may have forgotten that it agreed to lower them in another
+	// partition. Counting its votes could then make both partitions quorate, so ignore the votes of restarted
+	// members. Do so only with wait_for_all. Without that option, the cluster must become quorate as soon as a
+	// majority of its nodes have started.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
-	// wait_for_all applies again after a membership without quorum. There is one exception: other
-	// members already have the quorum device's vote and are quorate, and this node is still waiting
-	// for that vote.
+	// With wait_for_all, a node that loses quorum must wait for all nodes again. Do not start that wait if this node
+	// lacks only the quorum device's vote, and other members already have that vote and are quorate.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = latest.Base
@@ -194,9 +193,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
-		// A member that missed a reload and applies it later creates a rule that no other member
-		// has. Every member adopts that rule, so that the member that makes proposals (see
-		// proposeIfNeeded) learns of it and proposes a replacement.
+		// Adopt the sender's quorum rule. A member that applies a reload late creates a rule that the others do not
+		// have. Only one member may propose a replacement for that rule (see proposeIfNeeded), and it has to know the
+		// rule first.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {

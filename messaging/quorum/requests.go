@@ -123,9 +123,9 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
-	// Disable last_man_standing if the new configuration disables it, as happens when a node gets
-	// more than one vote. The option is safe only if a restarted node waits for all other nodes,
-	// and a node that restarts with the new configuration no longer waits.
+	// Disable last_man_standing if the new configuration disables it, as happens when a node gets more than one vote.
+	// Keeping the option would be unsafe, because it relies on wait_for_all. The new configuration no longer implies
+	// wait_for_all, so a restarted node would not wait for the others.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
 	// Enable auto_tie_breaker if the new configuration allows it. Normalize may have disabled the
 	// option earlier, because the number of votes was odd.
@@ -148,10 +148,10 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 // a mixture of old and new votes could add up to more than the expected votes, and would then raise
 // the expected votes.
 //
-// Some members may miss the reload and keep the old votes. The method therefore stores the old
-// votes in a [Rule]. Until all members have confirmed the new votes, any later membership must have
-// quorum under both the old and the new votes. So must the current membership if it is inquorate
-// now, because another partition may have quorum.
+// Some members may miss the reload and keep the old votes, so the method stores the old votes in a [Rule]. Until all
+// members have confirmed the new votes, any later membership must have quorum under both the old and the new votes.
+// An inquorate partition also cannot become quorate through the new votes alone, because another partition may have
+// quorum under the old ones.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -12,11 +12,12 @@ import (
 
 // A round tracks the replacement of the quorum [Rule] within one membership.
 //
-// A single message cannot replace the rule, because the ring can break after the message has
-// reached only some members. Instead, one member of a quorate partition proposes the new rule.
-// Every member records the proposal and confirms it. A node puts the new rule into effect once it
-// has seen all confirmations. From then on, any partition that satisfies the old rule contains a
-// node that knows the new rule. That partition must therefore satisfy the new rule too.
+// A single message cannot replace the quorum rule, because the ring can break after the message has reached only some
+// members. Instead, one member of a quorate partition proposes the new rule. Every member records the proposal and
+// confirms it. A node puts the new rule into effect once it has seen all confirmations.
+//
+// This is safe because any two partitions that satisfy the old rule have a node in common. Any later partition that
+// satisfies the old rule therefore includes a node that recorded the new rule, and has to satisfy the new rule too.
 type round struct {
 	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet

@@ -82,10 +82,11 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 	return c.satisfies(c.rule, informedOnly) && c.satisfies(c.next, informedOnly)
 }
 
-// The satisfies method reports whether the current members have enough votes under a quorum rule.
-// They need either a majority of the rule's expected votes, or exactly half of them plus the tie
-// breaker node. A restarted node may have forgotten a rule (see Memory.Informed). Its votes never
-// count toward an exact half, and count toward a majority only if informedOnly is false.
+// The satisfies method reports whether the current members have enough votes under a quorum rule. They need either a
+// majority of the rule's expected votes, or exactly half of them plus the tie breaker node.
+//
+// Restarted nodes are treated with caution, because they may have forgotten a rule (see Memory.Informed). Their votes
+// cannot help to win a tie. If informedOnly is true, their votes do not count toward a majority either.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -151,11 +152,13 @@ func (c *Core) hasTieBreaker(r Rule) bool {
 
 // winsTie reports whether this partition has exactly half of the votes and the tie breaker.
 //
-// Quorate avoids two behaviors of corosync that can make two partitions quorate at once. First,
-// corosync rounds down when it halves an odd number of votes. Second, each corosync node uses the
-// tie breaker that it remembers, which may be outdated. For example, node 1 loses contact with the
-// rest of a four-node cluster, and node 2 becomes the tie breaker. Node 4 then leaves nodes 2 and 3
-// and joins node 1, which still considers itself the tie breaker.
+// Quorate avoids two behaviors of corosync that can make two partitions quorate at once. First, corosync rounds down
+// when it halves an odd number of votes, so a minority can count as half. Second, each corosync node uses the tie
+// breaker that it remembers, which may be outdated.
+//
+// As an example of an outdated tie breaker, node 1 loses contact with the rest of a four-node cluster, which makes
+// node 2 the tie breaker. Node 4 then moves over to node 1, which still considers itself the tie breaker. Each half
+// now believes that it wins the tie.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }

@@ -32,9 +32,8 @@ func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	}
 }
 
-// Two nodes each have the maximum number of votes, so their total exceeds the
-// configured expected votes. If the expected votes were capped at MaxVotes, each node
-// would be quorate on its own.
+// The expected votes must be able to rise above MaxVotes. In this test, two nodes have MaxVotes each, and neither may
+// be quorate after a split. If the expected votes were capped at MaxVotes, both would be quorate.
 func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
 	b := newTestCluster()
 	for id := messaging.NodeID(1); id <= 2; id++ {

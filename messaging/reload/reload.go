@@ -365,8 +365,8 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching reports whether this node still needs to catch up with the configuration that the
-// [Behind] action b named. If so, the caller must reread the node's configuration file.
+// The Catching method reports whether a [Behind] action is still current, that is, whether this node still has to
+// catch up with that action's configuration. If so, the caller must reread the node's configuration file.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }

@@ -340,7 +340,7 @@ func (s *service) WatchCmap(req *pb.WatchCmapRequest, stream grpc.ServerStreamin
 // batchChanges limits the number of key changes in one response.
 const batchChanges = 4096
 
-// ClearStats resets the counters of one part of the statistics.
+// ClearStats resets one group of statistics counters: totem, knet, ipc, schedmiss or all.
 func (s *service) ClearStats(ctx context.Context, req *pb.ClearStatsRequest) (*pb.ClearStatsResponse, error) {
 	return &pb.ClearStatsResponse{}, s.shared.ClearStats(ctx, req.GetPart())
 }

@@ -15,6 +15,7 @@
 // rule is a compromise: a few weeks of observation do not show the worst case, but a longer timeout
 // delays the detection of every real failure.
 //
-// With a longer timeout, an idle ring holds the token longer, so all gaps grow. The margin between
-// the factors 2 and 1.5 keeps that growth from triggering another recommendation.
+// Raising the token timeout makes all gaps longer, because an idle ring then holds the token longer. The warning
+// threshold (1.5 times the longest gap) is lower than the recommendation (twice that gap), so that following the
+// recommendation does not trigger another warning.
 package tokengap

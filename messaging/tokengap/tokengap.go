@@ -39,9 +39,9 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed records that a new ring has formed. The parameter named all is true if every member of the
-// old ring is also in the new ring. In that case no node failed, and the token was merely late. The
-// time that the old ring waited for the token then counts as a gap.
+// Formed records that a new ring has formed. The caller passes true if every member of the old ring is also in the
+// new ring. If the old ring ended with a token timeout but lost no member, the token was merely late, so the wait for
+// it is recorded as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.abandonedGap > 0 && all {
 		r.addGap(now, r.abandonedGap)

@@ -16,20 +16,22 @@ import (
 // fault would stay. The other node would then rejoin through a member that hears both, and the ring
 // would be re-formed forever.
 //
-// To decide, nodes list the peers that they cannot hear in their JOIN and merge detect packets. A
-// newcomer may lack two-way connectivity with some member. The ring then admits the newcomer only
-// if the result is a larger ring, so the changes eventually stop. A member is never exchanged for a
-// newcomer in a ring of the same size. The newcomer may be an excluded node that is being fenced,
-// and the exchange would get the member fenced too, or cost the ring its quorum.
+// Nodes use their JOIN and merge detect packets to report which peers they cannot hear. If a joining node lacks
+// two-way connectivity with some member, it is admitted only if the resulting ring is larger than the current one.
+// The ring cannot grow forever, so the membership eventually settles.
+//
+// A joining node never replaces a member if the ring would stay the same size. The joining node may have been
+// excluded earlier and may be about to be fenced. Evicting a member in its favor would get that member fenced too, or
+// cost the ring its quorum.
 //
 // These connectivity reports can be slightly out of date. For example, node 2 reports that node 1
 // is dead. Node 1 then restarts, and node 3 hears node 1 before node 2 does. The ring therefore
 // waits before it evicts a member in favor of a newcomer. The wait gives node 2 time to hear node 1
 // and withdraw its report.
 
-// minAdmissionWait is the minimum wait before a member is evicted to make room for a joining node
-// that cannot reach the member. The joining node must have been unable to reach the member for this
-// long, or for the token timeout if that is longer.
+// minAdmissionWait applies when a joining node and a member of the ring cannot communicate. The problem must last
+// this long, or for the token timeout if that is longer, before the member may be evicted in favor of the joining
+// node.
 //
 // The wait is needed because a node that was just plugged in reaches some neighbors later than
 // others. The kernel retries address resolution for each neighbor only once a second. The wait
@@ -190,9 +192,11 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 	}
 }
 
-// tryAdmit decides whether to admit a joining node together with the other members of that node's
-// ring. It returns true if the result is larger than both rings. In that case, it marks the nodes
-// that do not fit into the larger ring as failed.
+// tryAdmit reports whether to merge with a joining node and the other members of that node's ring. It always agrees
+// if all nodes can hear each other. Otherwise it finds a subset of nodes that can, and agrees only if that subset
+// includes this node, is larger than this ring, and is larger than the other ring or contains all of it. The
+// connectivity problem must also have lasted for a while (see minAdmissionWait). The nodes outside the subset are
+// then marked as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -207,8 +211,8 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// If no merge is worthwhile, tell every newcomer that it is refused. One that lacks some reports
-	// would otherwise keep trying.
+	// If merging would not give a larger ring, refuse all joining nodes explicitly. A joining node that has missed
+	// some connectivity reports cannot reach that conclusion itself, and would keep trying.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -243,17 +247,17 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 	return best.has(c.self) && len(best) > len(c.memb)
 }
 
-// isAccuserInDoubt reports whether to ignore a member's proposal for now, because that member is
-// the only one that cannot hear several other members. If those members are alive, excluding their
-// accuser leaves a larger ring.
+// isAccuserInDoubt reports whether to ignore a membership proposal for now, because its sender may be the faulty
+// node. That is suspected if the sender (the accuser) declares several members failed, and no other member has
+// trouble hearing them. If the accused members are alive, excluding the accuser instead leaves a larger ring.
 //
-// The first such proposal only starts the negotiation, which every live member answers. The accuser
-// repeats its proposal one join interval later. This node then accepts it, unless at least two of
-// the accused members have answered. In that case the accuser is excluded by the usual means: an
-// accused member rejects it, or the consensus timeout expires.
+// When an accusation first arrives, this node only starts a membership negotiation, which gives the accused members a
+// chance to answer. The accuser repeats its proposal one join interval later. If fewer than two of the accused
+// members have answered by then, this node accepts the proposal. Otherwise it keeps ignoring the proposal, and the
+// accuser is excluded when an accused member rejects it or the consensus timeout expires.
 //
-// A proposal that a second node supports is never ignored. That node cannot withdraw its support,
-// so excluding the accuser would add to the loss.
+// An accusation is never doubted if a second member cannot hear the accused nodes either. The second member cannot
+// withdraw its own accusation, so excluding the first accuser would only cost the ring one more node.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

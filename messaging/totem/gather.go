@@ -113,15 +113,15 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	switch {
 	case c.failed.has(from):
 	case c.isAccuserInDoubt(from, failed, repeated):
-		// The accuser needed about one token timeout to notice the fault. A full consensus timeout
-		// on top of that could outlast the quorum lease.
+		// Halve the consensus timeout, so that the new ring forms before the quorum lease expires. The sender has
+		// already taken about one token timeout to notice that it cannot hear some members.
 		c.shortenTimer(TimerConsensus, c.cfg.Consensus/2)
 	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// Do not answer every proposal that cannot be merged. Otherwise two nodes that
-	// disagree would keep answering each other and cause a packet storm. Such nodes are
-	// separated when the consensus timeout expires.
+	// During a negotiation, answer a JOIN packet only if it changed this node's proposal. Otherwise two nodes that
+	// disagree would keep answering each other and cause a packet storm. Such nodes are separated when the consensus
+	// timeout expires.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
@@ -159,11 +159,10 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// Leave the sender out of the ring for now. It is a newcomer, but claims that members of
-		// this node's last ring have failed. A misinformed newcomer must not be able to evict
-		// members, so such a claim is accepted only if dropping those members gives a larger ring
-		// (see shouldDropMembers). This claim was rejected, and the newcomer would keep repeating
-		// it.
+		// The sender is a joining node that claims that members of this node's ring have failed, and dropping those
+		// members would not give a larger ring (see shouldDropMembers). Reject the claim, so that a misinformed node
+		// cannot evict members. Also leave the sender out of the ring for now, because it would keep repeating the
+		// claim.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -349,7 +348,7 @@ func (c *Core) sendMergeDetect() {
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
 	if c.penalties.isAnyBlocked(c.now) {
-		return // a node is in backoff, and the announcement would invite it to merge
+		return // announcing the ring would invite an evicted node back during its backoff
 	}
 	c.broadcastMergeDetect(false)
 }

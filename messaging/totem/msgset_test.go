@@ -18,7 +18,8 @@ func TestMessageSetDoesNotConfuseMessagesThatShareASlot(t *testing.T) {
 	}
 }
 
-// A member that has finished its recovery can send a new message while this node is still recovering.
+// A member that has finished recovery can send a new message while this node is still recovering. This node must
+// store that message with the new ring's messages, not with those of the old ring.
 func TestNewMessageDuringRecoveryIsStoredForTheNewRing(t *testing.T) {
 	previous, next := messaging.RingID{Rep: 1, Seq: 4}, messaging.RingID{Rep: 1, Seq: 8}
 	c := &Core{state: Recovery, cur: newMsgSet(previous), next: newMsgSet(next)}

@@ -179,7 +179,7 @@ func archiveSet(a *archive, s *msgSet) *msgSet {
 		a.fail()
 		return s
 	}
-	last := uint64(0) // slots above high may have miss counts
+	last := uint64(0) // scan all slots, because those of missing messages hold state too
 	for i := uint64(1); i <= uint64(len(s.slots)) && !a.load; i++ {
 		if m := s.at(s.released + i); m.packet != nil || m.misses > 0 || m.copied {
 			last = i

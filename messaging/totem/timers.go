@@ -23,9 +23,9 @@ const (
 // packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer holds the deadline of one protocol timer. The caller runs a real timer to match. The real
-// timer is restarted only when the deadline moves earlier, which saves two timer operations per
-// token. If the deadline moves later, the real timer therefore expires too early and is set again.
+// A timer holds the deadline of one protocol timer. The state machine has no clock, so it asks its caller to run a
+// real timer. To save two timer operations per token, the real timer is restarted only if the deadline moves earlier.
+// If the deadline moves later, the real timer fires early and is then set for the remaining time.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline

@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Free a message only after the Aru field of two consecutive tokens has shown that every
-		// member has the message. One token is not enough, because Aru can be too high for a while.
-		// A member may raise it without knowing that a member further along the ring is still
-		// missing messages. That member corrects Aru before the next token arrives here.
+		// Free a message only after two consecutive tokens have shown, in their Aru ("all received up to") field,
+		// that every member has it. One token is not enough, because a member may raise Aru without knowing that a
+		// node further along the ring is still missing messages. That node lowers Aru again before the token returns
+		// here.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,10 +59,9 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// updateAru updates the token's Aru ("all received up to") field. Each node also has its own value:
-// the sequence number up to which it has received all messages. This node writes its own value into
-// the token in three cases: the value is lower than the token's, this node was the last to lower
-// the field, or no node has lowered the field.
+// updateAru updates the token's Aru ("all received up to") field with the sequence number up to which this node has
+// received all messages. Any node may lower the field. Once a node has lowered it, only that node may raise it again.
+// If no node is holding the field down, any node may raise it.
 func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -97,14 +96,14 @@ func (c *Core) acceptToken(t *wire.Token) {
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
-// Two nodes may send alternately, as with a request and its acknowledgement. The node that did not
-// send last is then likely to send next, so that node is the first to keep the token.
+// If two nodes take turns sending, as with requests and replies, the node whose turn is next gets the first chance to
+// keep the token.
 //
 // Normally the token is kept only once the ring is idle. A node that is the only sender (see
 // Core.isSoleSender) keeps the token without waiting for that.
 //
-// A node that forwards the token remembers that another node may keep it. Before the forwarding
-// node can send, it must ask for the token (see Core.cancelHold).
+// When this node forwards the token, the method also records whether another node might keep it. If so, this node has
+// to request the token the next time it wants to send (see Core.cancelHold).
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -157,10 +156,9 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// While a member is missing messages, the token is not held until it has made
-// lossyIdleRotations idle rotations. The reason is that a member waits briefly before it requests a
-// missing message, and it needs the token to make the request. On a fast network, that wait lasts
-// many rotations.
+// lossyIdleRotations is how many idle rotations the token must make before a node may hold it, if some member is
+// missing messages. That member waits briefly before it requests a retransmission, and it needs the token to make the
+// request. On a fast network, the token makes many rotations during that wait.
 const lossyIdleRotations = 30
 
 // firstHold is how long a node holds the token when the ring first becomes idle. The hold time
@@ -340,9 +338,9 @@ func (c *Core) sendStored() {
 // the token if it sees no sign of the token's arrival within Config.TokenRetransmit. That wait is
 // longer than any node holds the token.
 //
-// The token timeout leaves time for only a few such retransmissions, and one lost packet makes more
-// losses likely. At the normal rate, three nodes with 30% packet loss would re-form the ring six
-// times a minute. With 50% loss, they would hardly ever have a ring.
+// The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one token
+// timeout, and after one loss, more are likely. With that interval, three nodes with 30% packet loss would re-form
+// the ring six times a minute. With 50% loss, they would hardly ever have a ring.
 //
 // After a token has been lost, the retransmission interval is therefore divided by
 // lossyRetransmitFactor for the next lossyVisits token visits. Each further retransmission restarts
@@ -425,9 +423,9 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// This node sent the last message, so it would normally keep the token when the token
-		// arrives. It must not do so now, because the request below makes the other nodes assume
-		// that the token is moving.
+		// Do not hold the token when it next arrives, although this node sent the last message and normally would.
+		// After the HoldCancel packet below, the other nodes assume that the token is circulating and do not ask for
+		// it.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++

@@ -65,7 +65,8 @@ func (in inheritedSockets) take(at netip.AddrPort) *os.File {
 	return f
 }
 
-// release closes the sockets that were not taken, because the configuration has changed.
+// The release method closes the inherited sockets that no link has reused, and removes them from systemd's store.
+// Sockets are left over if the configuration has changed since the daemon's previous run.
 func (in inheritedSockets) release() error {
 	var errs []error
 	for name, f := range in {

@@ -16,7 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listenAsSystemd returns a function that reads the next notification and the file that it carries, if any.
+// listenAsSystemd creates a fake systemd notification socket. It returns a function that reads the next notification,
+// together with the attached file descriptor if there is one.
 func listenAsSystemd(t *testing.T) func() (string, *os.File) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "n")

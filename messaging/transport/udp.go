@@ -77,9 +77,9 @@ type socket struct {
 	addrs   map[netip.AddrPort]socketName
 	rejoin  func() error
 	closed  chan struct{}
-	// drainMu is held while a goroutine drains the socket's error queue. Senders must wait until
-	// the queue is drained. Each time one error is read, the kernel marks the next queued error as
-	// pending. A pending error makes the next send fail, whatever its destination.
+	// drainMu is held while a goroutine drains the socket's error queue. Senders wait for it, because sends keep
+	// failing until that queue is empty. Each time an error is read, the kernel makes the next queued error pending,
+	// and a pending error fails the next send to any destination.
 	drainMu sync.Mutex
 }
 
@@ -192,8 +192,8 @@ func (u *UDP) Send(batch []Datagram) {
 
 // runFor returns the list of packets for a destination, and creates it if needed.
 func (s *socket) runFor(to netip.AddrPort) *packetRun {
-	// Packets for all nodes always list their destinations in the same order. The most likely match
-	// is therefore the destination that follows the previous match.
+	// Try the entry after the previous match first. When packets go to all nodes, the destinations always come in the
+	// same order, so this usually avoids a search.
 	s.lastRun++
 	if s.lastRun >= len(s.runs) {
 		s.lastRun = 0
@@ -412,7 +412,7 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 	}
 	woken := errors.Is(err, os.ErrDeadlineExceeded)
 	if woken {
-		_ = s.conn.SetReadDeadline(time.Time{}) // reset it before draining, so that no wakeup is lost
+		_ = s.conn.SetReadDeadline(time.Time{}) // clear the deadline before draining, so that no wakeup is lost
 	} else {
 		u.stats.rxErrors.Add(1)
 	}

@@ -270,7 +270,7 @@ func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	s := newTestServer(t)
 	l := s.startCluster(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
-	// Node 1 would win the tie, but it is dead.
+	// Kill node 1, the tie breaker. Node 2 must get the server's vote and be quorate on its own.
 	l.Kill(1)
 	l.Await(2, true, 2)
 }

@@ -168,7 +168,7 @@ type blockState struct {
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first returned this content
-	trusted time.Duration // start of the last read that did not return this content yet
+	trusted time.Duration // start of the last read before this content appeared
 	changed bool          // the value is known to have been written recently
 }
 
@@ -235,9 +235,9 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	return min(c.trustedUntil(), c.earliestTakeover()), true
 }
 
-// earliestTakeover returns the earliest time at which a node of another partition can become the
-// leader. That node must first write a claim to the leader block, and then wait for twice
-// maxIOTime. The wait cannot have begun before this node's last read that showed no such claim.
+// earliestTakeover returns the earliest time at which a node of another partition can become the quorum disk's
+// leader. To take over, a node must write a claim to the leader block and then wait for twice maxIOTime. The result
+// is therefore twice maxIOTime after this node last read the block and found no such claim.
 func (c *Core) earliestTakeover() time.Duration {
 	unclaimedAt, r := c.lastRead, &c.leader.rec
 	isClaim := c.leader.ok && !r.Lead && r.Node != 0
@@ -438,10 +438,10 @@ func (c *Core) isOutnumbered() bool {
 	return false
 }
 
-// mayBeOutnumberedSoon reports whether nodes that have not noticed the split yet could form a
-// larger partition than this node's. If so, the leader waits before it uses the disk's vote.
-// Otherwise it could take quorum from those nodes and fence them, only to resign a moment later.
-// The wait is limited so that the vote is still cast within [Config.Failover].
+// mayBeOutnumberedSoon reports whether nodes that have not noticed a network split yet could form a larger partition
+// than this node's. In that case, the quorum disk's leader delays its use of the disk's vote. Without the delay, it
+// could become quorate and fence those nodes, only to resign a moment later because they outnumber it. The delay is
+// limited so that the vote is still cast within [Config.Failover].
 func (c *Core) mayBeOutnumberedSoon() bool {
 	if c.now-c.ringAt >= c.cfg.Failover()-2*c.cfg.Interval {
 		return false
@@ -531,9 +531,8 @@ func (c *Core) decideVote() {
 			Args: []any{"node", l.rec.Node},
 		})
 	}
-	// Right after two partitions merge, the leader block still lists the members of the leader's
-	// previous ring. This node is missing from that list, but that does not mean that the leader
-	// has denied it the vote.
+	// Do not mistake an outdated member list for a denied vote. Right after this node has joined the leader's
+	// partition, the leader block still lists only the members of the leader's previous ring.
 	merging := l.rec.RingSeq < c.ring.Seq && slices.Contains(c.ring.Members, l.rec.Node)
 	switch {
 	case c.evicted || !l.rec.Members.has(c.index) && !merging:

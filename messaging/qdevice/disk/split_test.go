@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// The leader is cut off from two nodes that keep writing their slots but never form a new ring. It
-// must wait for them at first, because they may outnumber it, but must use the disk's vote within
-// Config.Failover.
+// The quorum disk's leader is cut off from the other two nodes, which keep writing to the disk but never form a new
+// ring. At first the leader must not use the disk's vote, because those nodes might form a larger partition. It must
+// stop waiting and use the vote within Config.Failover.
 func TestIsolatedLeaderUsesDiskVoteWithinFailoverTime(t *testing.T) {
 	runSeeds(t, 3, func(w *simulation) {
 		w.calm = true

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// killLeaderOfHalf splits four nodes into two halves, and then kills the leader while it renews its
-// lease. It returns that write, which has not reached the disk.
+// killLeaderOfHalf splits four nodes into two halves, and then kills the quorum disk's leader while it is writing a
+// lease renewal. It returns the unfinished write, which has not reached the disk.
 func (w *simulation) killLeaderOfHalf() *Write {
 	w.calm = true
 	w.populate(4)
@@ -53,9 +53,9 @@ func TestWaitingNodeLosesVoteBeforeAnotherPartitionGetsIt(t *testing.T) {
 	})
 }
 
-// A dead leader's last write reaches the disk just before another partition's claim. A follower of
-// the dead leader sees that write, and then its disk hangs, so that it never sees the claim. The
-// follower must lose the vote before the other partition gets it.
+// The quorum disk's leader dies, and its last lease renewal reaches the disk just before another partition claims the
+// leadership. A node in the dead leader's partition reads the renewal, but never sees the claim because its disk
+// access then hangs. That node must lose the vote before the other partition gets it.
 func TestFollowerWithHangingDiskLosesVoteBeforeTakeover(t *testing.T) {
 	runSeeds(t, 20, func(w *simulation) {
 		late := w.killLeaderOfHalf()

@@ -67,8 +67,8 @@ var methods = [...]method{
 	{"lease.Extend", (*quorum.Lease).Extend},
 }
 
-// ringEvent marks a record as an event for the Totem state machine. In all other records, the same
-// position holds the index of the method that was called.
+// ringEvent is the first byte of a record that holds an event for the Totem state machine. All other records describe
+// method calls, and start with the method's index in the table of recorded methods.
 const ringEvent = 0
 
 var methodIndex = func() map[string]byte {

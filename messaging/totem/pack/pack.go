@@ -17,7 +17,7 @@ const (
 	lenMask   = flagLast - 1
 
 	wordSize = 4
-	cutSize  = wordSize + 8 // word, total, offset
+	cutSize  = wordSize + 8 // a fragment's header adds the message size and the offset
 
 	// CutExtra is how many bytes longer a chunk's header is if the chunk is a fragment. A payload
 	// may therefore need this much more space than [Queue.Bytes] reports.
@@ -185,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message from the queue. The rest parameter is the size of the part of that
-// message that has not been subtracted from the queue's byte count yet.
+// pop removes the first message from the queue. The argument says how many of that message's bytes are still included
+// in the queue's byte count.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++
