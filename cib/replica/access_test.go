@@ -55,8 +55,8 @@ func isDenied(err error) bool {
 	return errors.As(err, &ce) && ce.Code == cib.CodeNoPriv && ce.Msg == "Permission denied"
 }
 
-// A user's permission is revoked while the user's write is in flight. Every node must
-// decide by the order in which the two messages are delivered.
+// A user's permission is revoked while the user's write is in flight. Every node must accept the write if it is
+// delivered before the revocation, and deny it otherwise.
 func TestEveryReplicaChecksACLs(t *testing.T) {
 	r := newGroupOfThree(t)
 	all := []messaging.NodeID{1, 2, 3}
@@ -85,7 +85,8 @@ func TestEveryReplicaChecksACLs(t *testing.T) {
 	}
 }
 
-// The first release applies every write that it receives, without checking ACLs.
+// While the group includes the first release, only the sender of a write must check the ACLs, because that release
+// applies every write that it receives.
 func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
 	r, all := newGroupWithVersions(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: enableACLs("write")})

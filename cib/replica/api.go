@@ -30,8 +30,9 @@ const (
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
-	// ticketWaitTicks is how long a restarted replica waits for the other members of its former group if
-	// its snapshot contains a granted ticket. The wait must end before the controller gives up on the CIB.
+	// ticketWaitTicks applies to a replica that restarts from a snapshot with a granted ticket. It is how long the
+	// replica waits for the other members of its former group. The wait must end before the controller stops waiting
+	// for the CIB.
 	ticketWaitTicks = 20
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.

@@ -35,8 +35,9 @@ func (c *Core) deliver(ev *Deliver) {
 		}
 		c.apply(from, m)
 	case kindAck, kindAsk, kindRing, kindPromise, kindConfirm, kindCompare:
-		// Ignore these messages if they are transitional. They refer to writes by position, and the members may
-		// disagree on positions because earlier messages may have been lost. The group is about to end anyway.
+		// Ignore these messages during a transitional configuration. They identify writes by their position in the
+		// message order, and the members may disagree on positions because earlier messages may have been lost. A new
+		// membership is about to follow anyway.
 		if c.mode == ModeReady && m.Tag == c.tag && !ev.Transitional {
 			c.deliverInGroup(from, m)
 		}

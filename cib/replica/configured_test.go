@@ -12,7 +12,7 @@ import (
 // A controller that watches SBD disks writes a self-fencing record even into an empty CIB. The record
 // must not make that CIB count as configured, or it could win a merge against an administrator's
 // configuration.
-func TestSelfFencingRecordIsNotConfiguration(t *testing.T) {
+func TestCIBWithOnlySelfFencingRecordCountsAsUnconfigured(t *testing.T) {
 	for name, want := range map[string]bool{"self-fence-sbd": false, "self-fence-watchdog": false, "standby": true} {
 		root, err := document.Parse([]byte(`<cib update-client="crmd"><configuration><nodes><node id="1" uname="node1">` +
 			`<instance_attributes id="s"><nvpair id="p" name="` + name + `" value="true"/></instance_attributes>` +

@@ -142,8 +142,8 @@ type pendingWrite struct {
 	persist uint64           // index of the Persist that must succeed before the reply
 	enough  bool             // enough members have confirmed the write
 	effect  effect
-	// The unconfirmed flag is set if the write was applied before the current [term] began. Before such a
-	// write is acknowledged, it must get a [stamp] from the current term and be stored again.
+	// The unconfirmed flag is set if the write was applied before the current [term] began. The write cannot be
+	// acknowledged until it has been given a write number ([stamp]) in the current term and stored again.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -397,8 +397,8 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		c.resume, c.former.reason = nil, ringChanged
 	}
 	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
-		// Readmit the excluded members. A joining node may have been upgraded, and a group cannot consist only
-		// of excluded members.
+		// Readmit the members that were excluded for their protocol version. If a node is joining, it may have been
+		// upgraded. If only excluded members remain, the group would otherwise be empty.
 		c.negotiated.refused = nil
 	}
 	c.members = c.withoutExcluded(ch.Members)
@@ -439,8 +439,9 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 // newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// The tag alone would not give the group a unique name, so hash the document's record and version too. The tag
-	// depends on the ring number, which can repeat if the messaging layer loses its stored state.
+	// Give the group a unique name by hashing its tag together with the document's replication metadata and version.
+	// The tag alone could repeat, because it depends on the ring number, and ring numbers are reused if the messaging
+	// layer loses its stored state.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A quorum device can vote first for one partition, and later for a second partition that has no node in common
-// with the first. The second partition then has quorum, but does not know which tickets the first partition
-// revoked. The code in this file drops the ticket grants of the second partition.
+// The code in this file drops granted tickets that may have been revoked in another partition. A quorum device can
+// vote first for one partition, and later for a second partition that has no node in common with the first. The
+// second partition then has quorum, but cannot know which tickets the first one revoked, so it must drop all of its
+// grants.
 
 // A continuity records whether this replica's status section may have missed a ticket revocation because a quorum
 // device voted for another partition.
@@ -47,10 +48,12 @@ func needsDevice(view messaging.QuorumView) bool {
 	return view.Quorate && slices.Contains(view.Flags, "Qdevice") && memberVotes(view) < view.Quorum
 }
 
-// replicasNeedDevice reports whether the replicas in the group count as a majority, but their nodes have too few
-// votes for quorum without the quorum device. This matters with the device's lms (last man standing) algorithm,
-// even if the ring has quorum without the device. A node whose replica is not running may be the only node that
-// knows of a ticket revocation.
+// replicasNeedDevice reports whether the replicas in the group are a majority but still need the quorum device's
+// votes for quorum. It counts only the votes of nodes that run a replica, so it can return true even if the whole
+// ring does not need the device.
+//
+// This matters with the device's lms (last man standing) algorithm, which lets a single node have quorum and revoke a
+// ticket. Until that node's replica runs, the other replicas cannot learn of the revocation.
 func (c *Core) replicasNeedDevice() bool {
 	view, present := c.ring.view, nodesOf(c.members)
 	view.Nodes = slices.DeleteFunc(slices.Clone(view.Nodes), func(n messaging.Node) bool { return !slices.Contains(present, n.ID) })
@@ -70,8 +73,9 @@ func (c *Core) setContinuity(next continuity) {
 	}
 }
 
-// trackContinuity handles a new quorum view. A loss of quorum is harmless if the node keeps the device's
-// vote, as it does when only its quorum lease expires.
+// trackContinuity uses a new quorum view to decide whether this replica may have missed a ticket revocation. Losing
+// quorum does not imply that if the node still has the quorum device's vote, as it does when only its quorum lease
+// expires.
 func (c *Core) trackContinuity(view messaging.QuorumView) {
 	switch {
 	case c.continuity == inherited:
@@ -81,17 +85,18 @@ func (c *Core) trackContinuity(view messaging.QuorumView) {
 	}
 }
 
-// dropInherited changes c.continuity from inherited to interrupted. It is called when the member that supplied the
-// status section may have left or lost quorum.
+// dropInherited records that this replica may have missed a ticket revocation, if it was relying on another member's
+// quorum (the state "inherited"). It is called when that member may have left or lost quorum.
 func (c *Core) dropInherited() {
 	if c.continuity == inherited {
 		c.setContinuity(interrupted)
 	}
 }
 
-// adoptContinuity updates c.continuity after a synchronization has chosen the status section of the member source.
-// That section has missed no revocation if any member that already had the section has kept quorum. Older releases
-// do not report whether they kept quorum, so their status sections are trusted.
+// adoptContinuity decides whether the status section that a synchronization chose may have missed a ticket
+// revocation. The argument is the member that supplies the section. The section is trusted if at least one of the
+// members that were using it has kept quorum. It is also trusted if the group includes an older release, because
+// those releases do not report whether they kept quorum.
 func (c *Core) adoptContinuity(source messaging.MemberID) {
 	states := c.sync.states
 	hadSection := func(m messaging.MemberID) bool {
@@ -106,9 +111,9 @@ func (c *Core) adoptContinuity(source messaging.MemberID) {
 	}
 }
 
-// checkContinuity handles a member's ring report. If the member has regained quorum through the quorum device, all
-// members drop their ticket grants at this position in the message order. They do so before any of them tells a
-// controller that the CIB is up to date.
+// checkContinuity drops all ticket grants if a member reports that it has regained quorum through the quorum device,
+// because another partition may have revoked the tickets in the meantime. All members drop the grants when that
+// report is delivered, before any of them tells a controller that the CIB is up to date.
 //
 // No grants are dropped if the replicas have quorum without the device. Such a group shares a node with every
 // earlier partition that had quorum, so the merge has already applied all revocations.

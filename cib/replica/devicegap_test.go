@@ -140,8 +140,8 @@ func TestTicketSurvivesHarmlessQuorumChanges(t *testing.T) {
 	}
 }
 
-// Node 2 boots and joins node 1, which has kept the device's vote. Node 2 has no quorum until it connects to the
-// quorum device.
+// Node 2 must keep the ticket that it receives from node 1, unless node 1 fails or loses quorum before node 2 has
+// quorum itself. Node 2 has just booted, so it has no quorum until it connects to the quorum device.
 func TestJoiningNodeKeepsTicketOfQuoratePeer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault   func(w *simCluster, first *node)

@@ -5,10 +5,11 @@ package replica
 
 import "testing"
 
-// With the quorum device's lms (last man standing) algorithm, a single node can acknowledge a ticket revocation.
-// Node 1 does so, reboots, and joins the ring before its cibd starts. The ring then has quorum without the device,
-// and the other replicas are a majority. They do not know of the revocation, so they must drop the ticket.
-func TestLastManStandingRebootDropsTicket(t *testing.T) {
+// A majority of the replicas must drop a ticket if an absent replica may have revoked it alone, as the quorum
+// device's lms (last man standing) algorithm allows. Here, node 1 revokes the ticket alone, reboots, and joins the
+// ring before its cibd starts. The ring then has quorum without the device, but no running replica knows of the
+// revocation.
+func TestTicketIsDroppedAfterOnlyQuorateNodeReboots(t *testing.T) {
 	w := newDeviceCluster(t, 3)
 	w.revokeAloneAndCrash()
 	w.part[1], w.tieBreaker = 0, func(int) bool { return true }

@@ -85,10 +85,10 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails the writes that are waiting to be stored on enough disks. It is called after this
-// replica has adopted another member's configuration or ticket grants, which may lack those writes.
-// Comparing positions in the message order would prove nothing: just before a split, each side may
-// apply a different write at the same position.
+// failWaiting fails all writes that are waiting to be stored on enough disks. It is called after this replica has
+// adopted another member's configuration or ticket grants, which may lack those writes. A write's position in the
+// message order cannot show whether the other member has the write: just before a split, each side may apply a
+// different write at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable() && o.err == nil {

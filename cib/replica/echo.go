@@ -253,8 +253,8 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// requireNewStamps marks the writes that are waiting for disks as unconfirmed, so that they get a new
-// [stamp] before they are acknowledged. It is called when the group's membership or quorum changes.
+// requireNewStamps is called when the group's membership or quorum changes. It marks the writes that are waiting for
+// disks as unconfirmed. They are then not acknowledged until they have been given a new write number ([stamp]).
 func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable() && c.hasTerms()
@@ -262,9 +262,9 @@ func (c *Core) requireNewStamps() {
 	}
 }
 
-// requestConfirmation asks the members to give this replica's unconfirmed writes a [stamp] and to store
-// them. A write is unconfirmed if it was applied with quorum but outside a [term], or before the group
-// knew whether it had quorum.
+// requestConfirmation asks the members to number this replica's unconfirmed writes (see [stamp]) and to store them,
+// so that the writes can be acknowledged. A write is unconfirmed if the group applied it before knowing whether it
+// had quorum, or while it had quorum but no established [term].
 func (c *Core) requestConfirmation() {
 	if c.confirming || len(c.waits) == 0 || !c.mayAcknowledge() {
 		return
@@ -298,8 +298,8 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	c.outcomes.add(c.applied, c.root, nil)
 	switch {
 	case m.Stamp:
-		// Count the change a second time. After a split, the other side may have reached the same count with a
-		// different change.
+		// Count the change again, although it was counted when it was applied. After a split, the other side may have
+		// reached the first count with a different change, and a merge must be able to tell the two apart.
 		c.stampWrite(from)
 	case m.Repeat:
 		c.stampUnchanged(from)

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The list of ended ticket grants has a limited length, and is full. Nodes 1 and 2 acknowledge another revocation,
-// which node 3 misses because it is isolated. Nodes 1 and 2 lose power before the ring notices the split. When the
-// lists are merged, the older entries of node 3 must not push out the new revocation.
+// A merge must keep the newest ticket revocation even if the list of revocations, whose length is limited, is full.
+// Nodes 1 and 2 acknowledge a revocation while node 3 is isolated, and lose power before the ring notices the split.
+// When the lists are merged, the older entries of node 3 must not push out the new one.
 func TestFullRevocationListKeepsNewestRevocation(t *testing.T) {
 	for _, earlier := range []int{1, maxRevoked} {
 		t.Run(fmt.Sprint(earlier, " earlier revocations"), func(t *testing.T) {
@@ -60,9 +60,9 @@ func (w *simCluster) cleanUpTicket(n *node) {
 	}
 }
 
-// All cibd processes die, the one on node 1 last, so its snapshot still has a granted ticket. The other two
-// restart without a status section, form a majority, and acknowledge the ticket's deletion. Both die again, and
-// all three start together. The snapshot of node 1 must not restore the ticket.
+// An old snapshot must not restore a ticket that a majority has since deleted. All cibd processes die. The one on
+// node 1 dies last, and leaves a snapshot in which the ticket is granted. The other two restart without a status
+// section and acknowledge the ticket's deletion. They then die again, and all three start together.
 func TestSnapshotDoesNotRestoreTicketAfterMissedTerm(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

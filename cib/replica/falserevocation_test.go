@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Nodes 1 to 3 keep their majority and a ticket throughout, and nobody revokes the ticket. Node 4 is isolated
-// first. Node 5 later reboots into the partition of node 4. The two adopt the status section of node 4, which is
-// outdated, so they drop the grant. Dropping the grant must not revoke the ticket in the majority when the
-// partitions merge.
+// The majority must keep its ticket when it merges with a minority that has dropped the ticket only as a precaution.
+// Nodes 1 to 3 hold the ticket throughout, and no client revokes it. Node 4 is isolated, and node 5 later reboots and
+// joins node 4. These two drop the ticket because their status section is outdated.
 func TestMergeWithinMinorityDoesNotRevokeTicketOfMajority(t *testing.T) {
 	withControl(t, "node 5 reboots", func(t *testing.T, reboots bool) {
 		w := newRunningCluster(t, 5, nil)

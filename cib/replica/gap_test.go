@@ -51,10 +51,9 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	}
 }
 
-// Only three of five nodes run, so a write must be on all three disks. Node 3 fails before it has
-// stored the write, and its last message is lost. Node 2's echo is therefore delivered as a
-// transitional message. The write must not be acknowledged with only two disks, because nodes 3, 4 and
-// 5 then form a majority that lacks it.
+// A write must not be acknowledged while it is on only two of five disks, because the other three nodes could form a
+// majority without it. Here, only nodes 1 to 3 run. Node 3 fails before it has stored the write, and its last message
+// is lost. Because of that loss, node 2's confirmation of the write arrives in the transitional configuration.
 func TestWriteOnTooFewDisksIsNotAcknowledged(t *testing.T) {
 	withControl(t, "echo follows a gap", func(t *testing.T, gap bool) {
 		w := newRunningCluster(t, 5, nil)

@@ -76,10 +76,10 @@ func TestPeerFailureDuringRestartDropsTicket(t *testing.T) {
 	})
 }
 
-// Both cibd processes die, and the ring does not change. Node 2 has the latest snapshot, but restarts
-// more than ten seconds after node 1. In the meantime, node 1 reports the ticket as not granted, so an
-// administrator may grant it to another site. The snapshot of node 2 must not restore the grant.
-func TestWidelySpacedRestartsDropTicket(t *testing.T) {
+// A snapshot must not restore a ticket after the cluster has reported the ticket as not granted, because an
+// administrator may then have granted it to another site. Both cibd processes die, and the ring does not change. Node
+// 2 has the latest snapshot, but restarts more than ten seconds after node 1, which has dropped the ticket by then.
+func TestTicketIsDroppedIfOneReplicaRestartsTooLate(t *testing.T) {
 	withControl(t, "node 2 is late", func(t *testing.T, late bool) {
 		w := newPairWithTicket(t)
 		first, second := w.nodes[0], w.nodes[1]

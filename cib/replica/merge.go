@@ -34,9 +34,9 @@ func (c *Core) installMerged(ch choice) {
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
 	own := c.grants
-	// An older release sends its ticket grants without the unique names that this release gives them.
-	// Derive the missing names from the group's tag, so that they differ from the names of grants that were
-	// revoked earlier.
+	// Every ticket grant needs a unique name, but an older release sends its grants without names. Derive the missing
+	// names from the tag that identifies the current group, so that these grants are not mistaken for earlier,
+	// revoked ones.
 	c.grants, c.doubts = status.Grants.updatedFrom(root, c.tag), status.Doubts
 	c.reportDroppedGrants(own, otherStatus)
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
@@ -59,12 +59,13 @@ func (c *Core) installMerged(ch choice) {
 	c.finishSync()
 }
 
-// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. This
-// happens on all members, because they all received the same data. The synchronization is left to stall
-// until [Core.checkSyncProgress] restarts it. If the members continued with their own documents, an
-// outdated one would become part of the next [term].
+// onUnusableDocument is called if the document that a synchronization chose cannot be parsed. This happens on all
+// members, because they all received the same data. The method lets the synchronization stall until
+// [Core.checkSyncProgress] restarts it. The members must not continue with their own documents, because an outdated
+// document would then join the next [term] and count as up to date.
 //
-// Older releases do continue, however. If the group includes one, the other members must continue too.
+// Older releases continue with their own documents in this situation. If the group includes such a release, all
+// members must do the same.
 func (c *Core) onUnusableDocument(ch choice, err error) {
 	c.notice(2, "cannot use the CIB that was received during synchronization", "from", ch.config.Node, "err", err)
 	if !c.hasTerms() {
@@ -110,8 +111,8 @@ func (c *Core) adoptRecord(ch choice) {
 	source := c.sync.states[ch.status]
 	c.record, c.section, c.sectionHadTerm = merged, source.Section, source.SectionHadTerm
 	if source.Record.ID == merged.ID && source.Record.Term.compare(merged.Term) < 0 {
-		// The chosen status section has missed a term that other replicas established. Give the section a new ID,
-		// so that it is not mistaken for the section that those replicas used (see [branchOf]).
+		// Other replicas have established a later term while using a different status section than the chosen one.
+		// Give the chosen section a new ID, so that the two can be told apart (see [branchOf]).
 		c.section, c.sectionHadTerm = branchOf(c.section, c.tag), false
 	}
 }

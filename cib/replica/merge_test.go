@@ -101,9 +101,9 @@ func TestLaggingNodeDoesNotReportLostChanges(t *testing.T) {
 	}
 }
 
-// A merge removes only the attributes that were deleted during the latest separation. Node 3 is separated twice.
-// Between the separations, it deletes the attribute "again". During the second separation, it deletes the
-// attribute "deleted", and node 1 sets "again" once more. The merge must keep "again" and remove "deleted".
+// A merge must apply only the attribute deletions that were made during the latest split. Node 3 is isolated twice,
+// and deletes the attribute "again" between the two splits. During the second split, node 3 deletes the attribute
+// "deleted", and node 1 recreates the attribute "again". The merge must keep "again" and remove "deleted".
 func TestMergeDoesNotRepeatOldAttributeDeletion(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	first, third := w.nodes[0], w.nodes[2]

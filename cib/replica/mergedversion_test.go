@@ -34,7 +34,7 @@ func TestMergedConfigurationHasHigherEpochThanDiscardedOne(t *testing.T) {
 // A joining replica hangs and stalls the synchronization. A request to grant a ticket waits in the
 // queue until its client gives up. A client on another node then revokes the ticket. The abandoned
 // request must not be resent after the revocation.
-func TestAbandonedGrantDoesNotOvertakeRevocation(t *testing.T) {
+func TestTimedOutTicketGrantIsNotAppliedAfterRevocation(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	revoker, granter, hanging := w.nodes[0], w.nodes[1], w.nodes[2]

@@ -116,15 +116,15 @@ type statement struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group still has quorum, and made its latest write with quorum but without a
-	// majority. The flag breaks a tie after a two-node cluster has split, because both sides may have used the
-	// same term. The merge prefers the side that has the flag set, because that side was not fenced.
+	// Survivor breaks a tie after a two-node cluster has split, when both sides may have written in the same term. It
+	// is set if the member's group still has quorum, and made its latest write with quorum but without a majority.
+	// This identifies the side that was not fenced, which the merge prefers.
 	Survivor bool `codec:"sv,omitempty"`
 	// LostQuorum is set if the member has lost quorum at any time since its latest election [term]
 	// began.
 	LostQuorum bool `codec:"lq,omitempty"`
-	// Continuous is set if the member's status section cannot have missed a ticket revocation in another partition
-	// that had the quorum device's vote; see [continuity].
+	// Continuous is set if the member's ticket grants can be trusted: no other partition can have gained quorum
+	// through the quorum device and revoked them unnoticed. See [continuity].
 	Continuous bool `codec:"ct,omitempty"`
 	// HoldsTicket is set if the member has kept quorum and its status section has a granted ticket.
 	HoldsTicket bool `codec:"ht,omitempty"`

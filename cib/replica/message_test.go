@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// All members decode a write at the same time, so slow decoding would stall the CIB on every node.
+// Decoding the largest allowed write must not copy its data needlessly. All members decode a write at the same time,
+// so slow decoding would stall the CIB on every node.
 func TestLargestWriteIsDecodedWithoutExtraCopies(t *testing.T) {
 	body := encode(&message{Kind: kindWrite, Req: &sentRequest{Op: cib.OpModify, Data: make([]byte, cib.MaxRequest)}, Meta: &operation.Meta{}})
 	if n := testkit.Allocated(func() {

@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// missMajority pauses node 1 while nodes 2 and 3 acknowledge a write. Those two nodes then lose power. The node
-// passed as voter rejoins the ring of node 1, without starting its replica. missMajority returns the membership
-// event and the quorum event that node 1 has yet to receive. The membership event is nil if node 1 was alone in
-// its process group.
+// missMajority makes node 1 miss a write. It pauses node 1 while nodes 2 and 3 acknowledge the write, and then powers
+// those two off. The node given as voter boots and joins the ring of node 1, but does not start its replica.
+//
+// The function returns the membership event and the quorum event that node 1 has yet to receive. The membership event
+// is nil if node 1 was alone in its process group.
 func (w *simCluster) missMajority(voter *node) (change, quorum Event) {
 	paused := w.nodes[0]
 	group := w.members(0)

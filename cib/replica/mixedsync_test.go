@@ -41,9 +41,9 @@ func TestWriteDuringUpgradeDoesNotFlushDampenedAttribute(t *testing.T) {
 	}
 }
 
-// A ticket is granted, revoked and granted again. An older release then sends the status section,
-// without the unique name of the new grant. The other members make up a name. It must differ from the
-// name of the first grant, or the ticket would count as revoked.
+// A ticket that is granted, revoked and granted again during a rolling upgrade must stay granted. This release tells
+// grants apart by unique names, which an older release omits when it sends the status section. The upgraded members
+// must then generate a name that differs from the name of the revoked grant.
 func TestTicketGrantedAgainDuringUpgradeStaysGranted(t *testing.T) {
 	w := newRunningCluster(t, 3, withoutTerms)
 	w.quiet = true

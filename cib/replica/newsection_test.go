@@ -5,9 +5,9 @@ package replica
 
 import "testing"
 
-// The cibd of node 1 is the only one running, and dies. Node 2 boots with an empty status section and
-// writes to the entry of node 1, as a DC does to record an outage. Although that entry is no longer
-// empty, node 1 must restore its own attributes when its cibd restarts.
+// Node 1 must restore its attributes from its snapshot even if another node has written to its node_state in a new
+// status section. The cibd of node 1 is the only one running, and dies. Before it restarts, node 2 boots with an
+// empty status section and writes to that node_state, as a DC does to record an outage.
 func TestOwnAttributesSurviveWritesToNewStatusSection(t *testing.T) {
 	w := newPairWithTicket(t)
 	n, other := w.nodes[0], w.nodes[1]

@@ -14,8 +14,9 @@ import (
 // nodes has one placeholder for each of them, so that its length is the size of the cluster.
 const unnamedNode messaging.NodeID = 0
 
-// maxUnnamed limits the number of [unnamedNode] placeholders in a list. Cutting a list short cannot
-// create a false majority, because no ring has this many nodes.
+// maxUnnamed limits the number of placeholders for unidentified nodes ([unnamedNode]) in a node list. The limit can
+// make the cluster look smaller than it is. That cannot turn a minority into a majority, because no ring has this
+// many nodes.
 const maxUnnamed = 1024
 
 // configuredNodes returns the nodes of the cluster. If the quorum view does not name the absent nodes,

@@ -64,10 +64,9 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A node makes a write while it has quorum only through a quorum device. All three nodes later receive
-// that write. Node 3 then misses further writes, and is started with a node list that contains only
-// itself. It must not count as a majority, even though its document includes a write that was made with
-// quorum.
+// An outdated node must not count as a majority when it is started with a node list that contains only itself. This
+// holds even if its document includes an old write that was made with a quorum device's vote instead of a majority.
+// Here, all three nodes receive that write, and node 3 misses the later ones.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
@@ -88,10 +87,10 @@ func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// Without a node list (transport udp with expected_votes), the quorum view names only the nodes that
-// are in the ring. Just enough nodes for a majority start and receive a write, while one of their disks
-// is slow or full. After a power failure, a different majority starts. It must have the write if the
-// write was acknowledged. The cluster's size never changes in this test.
+// An acknowledged write must survive in a cluster without a node list (transport udp with expected_votes), in which
+// absent nodes are known only by their missing votes. A bare majority of the nodes receives the write while one of
+// their disks is slow or full. After a power failure, a different majority starts. The cluster's size never changes
+// in this test.
 func TestAcknowledgedWriteSurvivesWithoutNodeList(t *testing.T) {
 	for _, tc := range []struct {
 		name          string

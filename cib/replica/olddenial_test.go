@@ -5,10 +5,9 @@ package replica
 
 import "testing"
 
-// After a cold start, a ticket manager revokes a ticket that is not granted, to record that this site
-// does not hold it. Only node 1 stores that revocation, and then goes down. The other two nodes begin a
-// new term as a majority, and the ticket is granted. When node 1 returns, its old revocation must not
-// end the grant.
+// An old ticket revocation must not end a grant that a majority made later. After a cold start, a ticket manager
+// revokes a ticket that is not granted, to record that this site does not hold it. Only node 1 stores that
+// revocation, and then goes down. The ticket is granted on the other two nodes before node 1 returns.
 func TestRevocationFromEarlierTermDoesNotEndLaterGrant(t *testing.T) {
 	for name, revoke := range map[string]func(w *simCluster, n *node){
 		"control": func(*simCluster, *node) {},

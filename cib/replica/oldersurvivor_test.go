@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// newOlderPair returns two nodes of an older release. An isolated node loses the vote of their quorum device.
+// newOlderPair returns a cluster of two nodes that run an older release. If the test isolates one node, the quorum
+// device votes for the other.
 func newOlderPair(t *testing.T) (w *simCluster, first, second *node) {
 	w = newRunningCluster(t, 2, withoutTerms)
 	w.quiet = true
@@ -86,9 +87,9 @@ func TestWriteSurvivesUpgradeOfIsolatedNode(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// Node 1 is powered off. Node 2 is downgraded, acknowledges a write with the quorum device's vote, and crashes.
-// Node 1, now outdated, starts first and gets the device's vote, but receives no writes. Node 2 then returns,
-// upgraded again. The acknowledged write must survive.
+// A write must survive if it was acknowledged while its node was temporarily downgraded. Node 1 is off while node 2
+// is downgraded, acknowledges the write with the quorum device's vote, and crashes. The outdated node 1 starts first
+// and gets the device's vote, but receives no writes. Node 2 is then upgraded again and rejoins.
 func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 	w, outdated, newer := newOlderPair(t)
 	w.upgrade(outdated)

@@ -30,26 +30,26 @@ type freshness struct {
 	//   - A member's node leaves the ring.
 	//   - The ring changes while the group has fewer than half of the nodes (see [Core.enterRing]).
 	//
-	// The first case alone would not be enough, because a slow reader may never see the quorum view that
-	// reports the loss.
+	// Watching only for a loss of quorum would not be enough. A replica that reads its quorum views slowly may skip
+	// the view that reports the loss.
 	upToDate bool
-	// The hadAllWrites flag is a less strict form of upToDate. It is set as soon as the replica's group may
-	// propose a term. It is cleared when the replica loses quorum or drops out of the group, and by
-	// [Core.checkCompanions]. The controller cannot recover resources until this flag is set. The flag therefore
-	// does not wait for any disk, and normally stays set when another member leaves.
+	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. Resource recovery
+	// waits for this flag, so it is less strict than upToDate. It is set as soon as the group may propose a term,
+	// without waiting for any disk, and it normally stays set when another member leaves. It is cleared when the
+	// replica loses quorum or drops out of the group, and by [Core.checkCompanions].
 	hadAllWrites bool
-	// The companions field lists the nodes that were in the ring when [Core.checkCompanions] last ran,
-	// minus those that are known to have left since.
+	// The companions field lists the nodes that are believed to have stayed in the same ring as this node since
+	// [Core.checkCompanions] last ran.
 	companions []messaging.NodeID
 	checkedIn  uint64 // sequence number of the ring in which [Core.checkCompanions] last ran
-	afterGap   bool   // this node may have missed a ring just before the ring checkedIn
+	afterGap   bool   // ring numbers were skipped just before checkedIn, so this node may have missed a ring
 	waited     int    // ticks for which a write has waited for the other replicas
 }
 
-// enterRing records the ID of the latest ring. If the ring is new and fewer than half of the nodes run
-// a replica in it, the upToDate flag is cleared. Only the nodes with a replica are known to have
-// stayed with this node. The others may have formed a majority since the previous ring, for example
-// while this node was paused.
+// enterRing records the ID of the latest ring. For a new ring, it also clears the upToDate flag if the process group
+// has fewer than half of the cluster's nodes. The nodes outside the group may have formed a majority and acknowledged
+// writes since the previous ring, for example while this node was paused. Only the group's members are known to have
+// stayed with this node.
 func (c *Core) enterRing(id messaging.RingID) {
 	if id.Seq > c.ringID.Seq && c.ring != nil && 2*len(nodesOf(c.members)) < len(c.ring.Nodes) {
 		c.fresh.upToDate = false
@@ -75,9 +75,10 @@ func (c *Core) checkCompanions() {
 	c.fresh.companions = slices.Clone(c.ring.Members)
 }
 
-// doubtCompanions removes the nodes without a replica from the companions list if the ring's sequence
-// number has skipped a step. Such nodes may have been in another ring in between. Their departure would
-// have gone unnoticed, because the process group reports only on nodes that have a replica.
+// doubtCompanions handles a gap in the ring sequence numbers, which means that other nodes may have been in a
+// separate ring for a while. It removes the nodes that run no replica from the list of nodes that stayed with this
+// one (companions). They could have left and returned unnoticed, because the process group reports only on nodes that
+// run a replica.
 func (c *Core) doubtCompanions() {
 	if c.fresh.afterGap && c.fresh.checkedIn >= c.ringID.Seq {
 		present := nodesOf(c.members)

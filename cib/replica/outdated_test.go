@@ -33,7 +33,7 @@ func TestOutdatedReplicaLosesNoWriteInQuorateRing(t *testing.T) {
 	w.wantKeptIfAcknowledged(id)
 }
 
-func TestWriteFailsIfMissingReplicasStayAway(t *testing.T) {
+func TestWriteFailsIfMissingReplicasDoNotJoin(t *testing.T) {
 	w, outdated := startOutdatedReplica(t)
 	w.createResource(outdated)
 	id := outdated.asked[outdated.next]

@@ -36,10 +36,9 @@ type ownAttrs struct {
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
 	Saved bool `codec:"s,omitempty"`
-	// SavedFrom is the ID of the status section in the member's snapshot. If the merge chooses a different
-	// section, the attributes in State are added to the chosen section, even if that section already has other
-	// data for the node. If the chosen section is also outdated (see [Core.overridesSection]), the values in State
-	// replace its values.
+	// SavedFrom is the ID of the status section in the member's snapshot. It matters if the merge chooses a different
+	// status section. The attributes in State are then added to the chosen section, even if it already has data for
+	// the node. They overwrite existing values only if the chosen section is outdated (see [Core.overridesSection]).
 	SavedFrom string `codec:"f,omitempty"`
 }
 
@@ -54,13 +53,13 @@ func nodeState(root *etree.Element, node messaging.NodeID) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "id", fmt.Sprint(node))
 }
 
-// An attrHistory records which attributes of this node the other nodes may still have in their
-// documents. Each time this replica is separated from other members, the separation gets the next
-// serial number.
+// An attrHistory records which attributes this node had each time that it was separated from other members. Those
+// members keep a copy of the attributes, so a merge needs this history to find the ones that the node has deleted
+// since. The separations are numbered consecutively.
 type attrHistory struct {
 	separations uint64
-	names       map[string]uint64           // by attribute name: the last separation at which this node had it
-	together    map[messaging.NodeID]uint64 // by node: the last separation that found that node still in the group
+	names       map[string]uint64           // number of the latest separation at which each attribute existed
+	together    map[messaging.NodeID]uint64 // number of the latest separation up to which each node was in the group
 }
 
 // noteSeparation records the names of this node's current attributes. It is called when this
@@ -95,9 +94,9 @@ func (c *Core) noteAttrNames(separation uint64) {
 	}
 }
 
-// hadAttrs returns the sorted names of the attributes that this node has had at any time since it lost contact
-// with the joining members. If those members have any other attribute for this node, they set it during the
-// separation. This node has not deleted such an attribute, so the merge keeps it.
+// hadAttrs returns the sorted names of the attributes that this node has had since it lost contact with the joining
+// members. A merge may remove only these attributes as deleted by this node. It keeps any other attribute that the
+// joining members have for this node, because they must have set it themselves during the split.
 func (c *Core) hadAttrs() []string {
 	since := c.had.separations + 1
 	for _, m := range c.members {
@@ -133,9 +132,9 @@ func (c *Core) ownAttrs() *ownAttrs {
 	return &own
 }
 
-// attrsOfMembers returns this replica's copy of the attributes of members that cannot report their own.
-// Only a node itself tracks which attributes it has deleted, so the result does not name those. The list
-// ends early if it would be too large.
+// attrsOfMembers returns the transient attributes of unresponsive members, taken from this replica's own state. The
+// result does not list deleted attributes, because each node tracks only its own deletions. The result is truncated
+// if it would be too large.
 func (c *Core) attrsOfMembers(members []messaging.MemberID) []ownAttrs {
 	var list []ownAttrs
 	entries, size := c.table.Entries(), 0
@@ -194,9 +193,9 @@ func savedState(status []byte, node messaging.NodeID) *etree.Element {
 // with its history.
 func isOnRecord(state *etree.Element) bool { return document.Child(state, "") != nil }
 
-// branchOf returns a new ID for a status section that has missed a [term] but is chosen in a merge. After a split,
-// the status sections of both sides have the same ID. Without a new ID, a restarting replica from the other side
-// would assume that the chosen section already contains everything in its snapshot.
+// branchOf derives a new ID for a status section. It is used when a merge chooses the section of a partition that has
+// missed a [term]. After a split, the sections of both sides still have the same ID. If the ID were kept, a replica
+// that restarts with a snapshot of the other side's section would wrongly assume that it has nothing to restore.
 func branchOf(section, seed string) string {
 	return trunkOf(section) + "+" + shortHash(section, seed)
 }
@@ -244,9 +243,10 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 }
 
 // overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status
-// section that the merge chose. The argument saved is the ID of the snapshot's status section. The snapshot takes
-// precedence in two cases. In the first, the two sections have the same origin but have diverged (see [branchOf]).
-// In the second, the cluster once used the chosen section, but later established a term without it.
+// section that the merge chose. The argument saved is the ID of the snapshot's status section.
+//
+// The snapshot takes precedence if the two sections are copies that diverged in a split (see [branchOf]). It also
+// does if the cluster once used the chosen section, but later established a term with another one.
 func (c *Core) overridesSection(saved string, source statement) bool {
 	return saved != c.section && (trunkOf(saved) == trunkOf(c.section) || source.SectionHadTerm && c.isOutdated(source))
 }
@@ -260,9 +260,9 @@ func bootIDOf(state *etree.Element) *etree.Element {
 	return nil
 }
 
-// dropAttrsOfOtherBoot deletes the attributes in a node_state element if their boot ID differs from the one that the
-// node reported. It reports whether it deleted them. It also stores the reported boot ID. Otherwise the DC would
-// assume that the attributes restored afterward belong to an earlier boot, and would erase them.
+// dropAttrsOfOtherBoot deletes the attributes in a node_state element if they belong to a different boot than the one
+// that the node reports. It returns true if it deleted them. In that case it also updates the element's boot ID, so
+// that the DC does not erase the attributes that the caller restores next.
 func dropAttrsOfOtherBoot(state, own *etree.Element) bool {
 	recorded, boot := bootIDOf(state), document.Get(bootIDOf(own), "value")
 	if recorded == nil || boot == "" || document.Get(recorded, "value") == boot {

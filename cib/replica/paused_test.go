@@ -5,9 +5,9 @@ package replica
 
 import "testing"
 
-// Node 1 is paused while the replica of node 2 is down. That replica starts, and nodes 2 and 3
-// acknowledge a write. Node 1 resumes in a ring with node 3, whose replica has died. Node 1 has never
-// seen a ring without quorum, but it has missed a write, so it must not acknowledge new ones.
+// A node that has missed a write while it was paused must not acknowledge new writes, even though it never saw a loss
+// of quorum. Node 1 is paused while the replica of node 2 is down. That replica starts, and nodes 2 and 3 acknowledge
+// a write. Node 1 then resumes in a ring with node 3, whose replica has died.
 func TestOutdatedNodeAcknowledgesNoWriteAfterPause(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -58,10 +58,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// yieldsTo reports whether this document must lose to another one whatever their versions, because only the
-// other one has acknowledged writes to lose. A document that has never had quorum can hold only those acknowledged
-// writes that it inherited. It therefore yields unless it inherited a later version than the other document did, or
-// an administrator has given it a higher admin_epoch.
+// yieldsTo reports whether this document must lose a merge against the other document, regardless of their versions.
+// It loses if it has never had quorum, and the other document has a different identity and was written with quorum.
+// Only the other document then has acknowledged writes that need protection.
+//
+// There are two exceptions. The first is that this document was taken over from an older release or another program
+// at a later version than the other document, so it may contain writes that were acknowledged back then. The second
+// is that an administrator has given it a higher admin_epoch.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
 	otherWasWritten := other.Configured && other.Record.Term != (term{}) && other.Record.lastWriteTerm() != (term{})
@@ -76,8 +79,10 @@ func (s *statement) yieldsTo(other statement) bool {
 //   - It was originally written by an older release.
 //   - It was later modified with quorum.
 //   - Most of its voters (see record.Voter) are present, or m's group has quorum and made its latest write
-//     without a majority. Quorum alone is not enough, because a quorum device may vote for an outdated m.
-//     The other node may have received all of m's writes before it was downgraded.
+//     without a majority.
+//
+// Quorum alone is not enough, because a quorum device may vote for m while m is outdated. For example, the other
+// node may have received all of m's writes, and then been downgraded and made more writes.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -123,18 +128,18 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
 		})
 	}
-	// Prefer the documents from the latest major [term], because they contain every write that a majority of the
-	// replicas acknowledged earlier. Rule out the other documents, with two exceptions that may hold additional
-	// acknowledged writes. One is a document whose last write needed no majority, as with two_node. The other is a
-	// document that was written later under a different node list.
+	// Keep the documents from the latest major [term], because they contain every write that a majority of the
+	// replicas acknowledged earlier. Keep a document from an earlier term only if it may have additional acknowledged
+	// writes. That is possible if its last write needed no majority, as with two_node, or if it was written later
+	// under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// In a two-node cluster, prefer a document with weak writes (writes made while the other node ran no replica;
-	// see [stamp]), even if the other document has more writes in the same term. Those extra writes were never
-	// acknowledged. An acknowledged write is applied on both nodes, and a node makes weak writes only if it has
-	// lost none of the writes that it applied.
+	// In a two-node cluster, prefer a document that was written while the other node ran no replica ("weak" writes;
+	// see [stamp]). This is safe even if the other document has more writes in the same term, because those extra
+	// writes were never acknowledged. To be acknowledged, they would have had to be applied on both nodes, and a node
+	// that has lost applied writes makes no weak writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -181,8 +186,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
 			termOf(x).compare(termOf(y)),
-			// Prefer a section that was in use during a term. A rebooted node reports the term from its disk, but its
-			// status section was created afterward.
+			// Prefer a status section that was in use while a term was established. Comparing the terms is not
+			// enough: a rebooted node still reports the term from its disk, although its status section is new.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),
 			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
@@ -195,9 +200,10 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// hasQuorum reports whether the status section of member m comes from a group with quorum. A paused node never sees
-// that it has lost quorum. Its claim of quorum is therefore ignored if another running member has a later major
-// [term], and that member's section has been in use during a term.
+// hasQuorum reports whether the status section of member m comes from a group with quorum. The member's own claim is
+// not enough, because a paused node does not notice that it has lost quorum. The claim is ignored if another running
+// member shows that the cluster has moved on. That member must have a later major [term] and a status section that
+// was in use during a term.
 func (s statements) hasQuorum(m messaging.MemberID) bool {
 	own := s[m]
 	for _, other := range s {

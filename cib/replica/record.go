@@ -77,9 +77,10 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
-	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write gets no
-	// [stamp]. With a stamp, the document could win a merge against an absent replica that has acknowledged writes
-	// outside any term (see stamp.Weak).
+	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write is recorded
+	// here instead of getting a write number ([stamp]). A stamp would make the unchanged document look newer. It
+	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
+	// stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
@@ -96,8 +97,8 @@ type record struct {
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
-	// Denied counts the revocations of tickets that were not granted as far as the replica knew (see
-	// [denials]).
+	// Denied counts the requests to revoke a ticket that this replica did not know to be granted. Another partition
+	// may hold such a ticket; see [denials].
 	Denied denials `codec:"dn,omitempty" json:"denied,omitempty"`
 	// Granted lists the tickets that are granted in this replica's document. It is stored only so that the
 	// log can name the tickets that were lost in a restart. It is never sent to other replicas or used to
@@ -150,9 +151,9 @@ func parseMark(m Mark) record {
 	return r
 }
 
-// Doubted returns a copy of m to use for a document that was recovered from a backup file. Such a replica may have
-// lost writes and election terms that it had stored. The returned mark therefore no longer counts the replica as a
-// voter.
+// Doubted returns a copy of the replication metadata m for a document that was recovered from a backup file. The
+// replica may have lost writes and election terms in the recovery. The copy therefore has the Voter flag cleared, so
+// that the replica does not count toward a majority of up-to-date replicas.
 func (m Mark) Doubted() Mark {
 	r := parseMark(m)
 	r.Voter = false
@@ -165,8 +166,9 @@ func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// inherited returns the version at which the document was taken over from an older release or another program. That is
-// the present version if none has been recorded yet, or if a group with an older release has since cleared the record.
+// The inherited method returns the version that the document had when it was taken over from an older release or
+// another program. If the takeover is not recorded, it returns the present version. That is the case right after the
+// takeover, and after the record was cleared because the group included an older release.
 func (r *record) inherited(present cib.Version) cib.Version {
 	if r.precedesTerms() && r.Inherited == (cib.Version{}) {
 		return present

@@ -74,7 +74,8 @@ func TestMembersThatLeftAndRejoinedDoNotConfirmWrite(t *testing.T) {
 	}
 }
 
-// A replica that is waiting for its first synchronization does not know the other nodes' releases yet.
+// An attribute update that needs a recent protocol version must wait for the replica's first synchronization and then
+// succeed. Until that synchronization, the replica does not know which versions the other nodes support.
 func TestAttributeUpdateWaitsForFirstSynchronization(t *testing.T) {
 	for name, up := range map[string]cib.AttrUpdate{
 		"utilization": {Node: "node1", Name: "cpu", Value: "1", Utilization: true},

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Node 1 briefly loses quorum because its quorum lease expires. The other nodes keep their term. Node 1 makes a
-// change during that time, and a client repeats the request once quorum is back. After a power failure, node 3
-// starts first without the change and accepts writes without quorum. The change must survive the merge.
+// A change that was made without quorum must survive once a repetition of the request has been acknowledged with
+// quorum. Node 1 makes the change while its quorum lease has briefly expired; the other nodes keep their term. After
+// the repetition, all nodes lose power. Node 3 starts first without the change, and accepts writes without quorum
+// before the merge.
 func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	for name, second := range map[string]cib.Request{"same write": putResource("again"), "sync": {Op: cib.OpSync}} {
 		t.Run(name, func(t *testing.T) {
@@ -40,9 +41,9 @@ func TestRepeatedWriteSurvivesBriefQuorumLoss(t *testing.T) {
 	}
 }
 
-// Node 1 is isolated and misses the grant of a ticket. Node 2 then reboots and joins node 1, so their ring has
-// quorum before node 2's replica runs. A client revokes the ticket on node 1, which does not know of the grant.
-// That revocation must not be acknowledged, because node 3 then returns with the grant.
+// A node with an outdated status section must not acknowledge a ticket revocation that a later merge would undo. Node
+// 1 is isolated and misses the grant of the ticket. Node 2 reboots and joins node 1, so their ring has quorum before
+// node 2's replica runs. A client revokes the ticket on node 1, and node 3 then returns with the grant.
 func TestRevocationOnOutdatedStatusIsNotAcknowledged(t *testing.T) {
 	modify := func(attrs string) cib.Request {
 		data := []byte(`<tickets><ticket_state id="main" ` + attrs + `/></tickets>`)

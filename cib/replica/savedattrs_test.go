@@ -5,9 +5,9 @@ package replica
 
 import "testing"
 
-// A node's cibd restarts and may not resume the whole status section from its snapshot. The node's own
-// attributes must still be restored. Otherwise its resources would be demoted for lack of a promotion
-// score, or stopped for lack of pingd.
+// A restarted cibd must restore its own node's attributes from its snapshot, even if it is not allowed to restore the
+// rest of the status section. Otherwise the node's resources would be demoted for lack of a promotion score, or
+// stopped for lack of pingd.
 func TestOwnAttributesSurviveLossOfStatusSection(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, n, other *node){
 		"the other node is lost during the restart": func(w *simCluster, n, other *node) {

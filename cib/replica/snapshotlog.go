@@ -19,12 +19,14 @@ import (
 
 var errSnapshot = errors.New("replica: malformed snapshot")
 
-// A savedChange turns one [savedStatus] into the next.
+// A savedChange is the difference between two successive snapshots ([savedStatus]).
 type savedChange struct {
-	// Next is the new state, without the status section and without the attribute entries that are kept.
+	// Next is the new snapshot. It omits the status section, and the unchanged entries at the start and end of the
+	// attribute list.
 	Next  savedStatus `codec:"n"`
 	Patch []byte      `codec:"p,omitempty"` // the patchset for the status section
-	// KeepFirst and KeepLast count the previous attribute entries that come before and after those in Next.
+	// KeepFirst and KeepLast are the numbers of unchanged entries at the start and end of the attribute list. Those
+	// entries are copied from the previous snapshot.
 	KeepFirst uint32 `codec:"f,omitempty"`
 	KeepLast  uint32 `codec:"l,omitempty"`
 }
@@ -36,11 +38,12 @@ type SnapshotLog struct {
 	patches patch.Series
 }
 
-// Reset starts a new log that consists of the result of s.Encode.
+// Reset starts a new log with the snapshot s. The caller must write the result of s.Encode as the log's first entry.
 func (l *SnapshotLog) Reset(s *Snapshot) { l.last = s }
 
-// Next returns the bytes to append to the log so that it encodes s. It returns nil if the caller must start a new log
-// instead, because the group has changed and a merge may have replaced the whole status section.
+// Next encodes the difference between the previous snapshot and s, for the caller to append to the log. It returns
+// nil if the caller must start a new log instead. That is necessary after the group has changed, because a merge may
+// have replaced the whole status section.
 func (l *SnapshotLog) Next(s *Snapshot) []byte {
 	old := l.last
 	if old == nil || old.group != s.group || old.status == nil || s.status == nil {

@@ -13,10 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 3 is isolated, and its status section has attributes of node 1. Node 1 reboots and gets new attributes. The
-// partitions merge while the cibd processes of nodes 1 and 2 restart, so the merge chooses the outdated section of
-// node 3. That section must not keep the old boot ID of node 1. Otherwise the DC would erase the current
-// attributes of node 1, and stop or demote resources.
+// A merge must not bring back a node's old boot ID. Otherwise the DC would erase the node's current attributes, and
+// stop or demote resources. Node 1 reboots and gets new attributes while node 3 is isolated. The partitions merge
+// while the cibd processes of nodes 1 and 2 restart, so the merge chooses the outdated status section of node 3.
 func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	for _, tc := range []struct{ newSection, late bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
@@ -47,7 +46,8 @@ func TestMergeDoesNotRestoreAttributesOfEarlierBoot(t *testing.T) {
 	}
 }
 
-// Node 2 of a two_node cluster reboots during a split, and runs in its own partition until the merge.
+// Node 2 of a two_node cluster reboots during a split and sets new attributes. The merge must keep the attributes
+// that the node set for itself after the reboot, and drop those from before.
 func TestMergeKeepsAttributesOfNodeThatRebootedDuringSplit(t *testing.T) {
 	w := newPairWithTicket(t)
 	holder, n := w.nodes[0], w.nodes[1]
@@ -64,7 +64,7 @@ func TestMergeKeepsAttributesOfNodeThatRebootedDuringSplit(t *testing.T) {
 // The majority loses its status section during a split, and node 1 then changes an attribute. The value in the
 // isolated node's outdated section is older than the value in the snapshot of node 1, so the snapshot must win the
 // merge.
-func TestSnapshotOfNewSectionOverridesOutdatedSection(t *testing.T) {
+func TestSnapshotAttributesOverrideOutdatedStatusSection(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
 	n, other, cutOff := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -143,10 +143,10 @@ func TestMergePrefersStatusSectionFromLaterTerm(t *testing.T) {
 	wantDropped(t, holder, false, otherStatus)
 }
 
-// A ticket write that changes nothing must not be stamped as a configuration write, whichever section the request
-// names. With such a stamp, a node that has quorum but an outdated configuration would win the merge, and the
-// other node's acknowledged writes would be lost.
-func TestRepeatedTicketWriteDoesNotOutrankConfiguration(t *testing.T) {
+// A ticket write that changes nothing must not count as a configuration write, whichever section the request names.
+// Otherwise it would make an outdated configuration look like the newest one. A node with quorum could then win the
+// merge, and the other node's acknowledged writes would be lost.
+func TestNoOpTicketWriteDoesNotMakeOutdatedCIBWinMerge(t *testing.T) {
 	for _, section := range []string{"status", "tickets", ""} {
 		t.Run(section, func(t *testing.T) {
 			w := newPairWithTicket(t)

@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// dropOutdatedStates removes the node states that a merged document must not keep, and reports whether it
-// removed any. If the chosen status section is outdated, a node that it shows as down may have returned and
-// started resources since. The scheduler would start them again without fencing that node. Without the entry,
-// the node's state is unknown, as it is after a loss of the whole section.
+// dropOutdatedStates removes the node_state entries of down nodes if a merge has chosen an outdated status section.
+// It reports whether it removed any. Such a node may have returned and started resources in another partition. If it
+// were still shown as down, the scheduler would start those resources a second time without fencing it. Removing the
+// entry makes the node's state unknown instead.
 //
-// Two kinds of entries are kept. The entry of a node that is shown as up is kept, because such a node must either
-// report its resources or be fenced. The entry of a node that was in the same group as the section's source is
-// kept too, because that node cannot have joined another partition.
+// A node that is shown as up keeps its entry, because it must either report its resources or be fenced. A node also
+// keeps its entry if it was in the group that the status section comes from, because it cannot have joined another
+// partition.
 func (c *Core) dropOutdatedStates(root *etree.Element, source statement) bool {
 	if !c.isOutdated(source) {
 		return false

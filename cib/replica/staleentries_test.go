@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Node 2 reboots and joins node 1, which has the only status section. If the cluster has continued
-// without node 1, the nodes that the section shows as down may be running resources.
+// A merge must remove the entries of down nodes from an outdated status section, because those nodes may be running
+// resources by now. Here, node 2 reboots and joins node 1, which has the only status section. That section is
+// outdated if the cluster has continued without node 1.
 func TestMergeDropsDownNodesFromOutdatedStatusSection(t *testing.T) {
 	const states = `<status>
 		<node_state id="1" expected="down"/>

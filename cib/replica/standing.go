@@ -143,9 +143,9 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// standingOf returns the kind of quorum that applies to a member's writes. All members compute the same
-// result. A member has no quorum if its own report says so. Otherwise the group's kind of quorum
-// applies, except that a lack of quorum reported by others counts as unknown.
+// standingOf returns the kind of quorum that applies to a member's writes. All members compute the same result. It is
+// standingNone if the member itself has reported that it has no quorum. If only other members have reported that the
+// group has no quorum, it is standingUnknown. Otherwise it is the group's kind of quorum.
 func (c *Core) standingOf(m messaging.MemberID) standing {
 	switch report := c.reports[m]; {
 	case report != nil && !report.Quorate:
@@ -156,9 +156,9 @@ func (c *Core) standingOf(m messaging.MemberID) standing {
 	return c.auth.standing
 }
 
-// isDecided reports whether the group can already tell if a write gets a [stamp]. The argument s is the kind of
-// quorum that applies to the write. The result is false while s is unknown, and while a proposed term is not yet
-// established.
+// isDecided reports whether the group knows enough to decide if a write gets a write number ([stamp]). The argument s
+// is the kind of quorum that applies to the write. The decision must wait while s is unknown, and while a proposed
+// term is not yet established.
 func (c *Core) isDecided(s standing) bool {
 	return s == standingNone || s == standingWeak || s > standingWeak && c.auth.established
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The ring stalls for longer than quorum.lease, so every node loses quorum and regains it without a
-// membership change. Node 3's cibd is slow. It reports the loss of quorum after the other nodes
-// have reported the recovery, and then hangs. Nodes 1 and 2 have quorum and store a write. After a
-// power failure, node 3 starts first and accepts a write without quorum.
+// An acknowledged write must survive even if one member reports an earlier loss of quorum late. The ring stalls for
+// longer than quorum.lease, so every node loses quorum and regains it without a membership change. Node 3 reports the
+// loss after the others have reported the recovery, and then hangs. Nodes 1 and 2 acknowledge the write. After a
+// power failure, node 3 starts first and accepts writes without quorum.
 func TestWriteSurvivesLateReportOfQuorumLoss(t *testing.T) {
 	withControl(t, "late report", func(t *testing.T, late bool) {
 		w := newRunningCluster(t, 3, nil)

@@ -52,7 +52,8 @@ func Start(cfg Config) *Core {
 	document.Unset(root, "dc-uuid")
 	document.Set(root, "have-quorum", "0")
 
-	// The inherited version needs no disk write of its own. It can be derived again until the document changes.
+	// If the document comes from an older release or another program, note its version. There is no need to write
+	// this to disk yet, because the next start computes the same value as long as the document is unchanged.
 	rec.Inherited = rec.inherited(operation.VersionOf(root))
 
 	c := New(root)

@@ -46,9 +46,9 @@ func TestMergePrefersStatusOfSurvivorOverRebootedNodes(t *testing.T) {
 	}
 }
 
-// Node 3 is paused while node 2 is down, so it never sees a loss of quorum. Nodes 1 and 2 then form a
-// majority and are granted a ticket. Node 2 fails again before node 3 resumes. The status section of
-// node 3 still claims quorum, but it has missed a term, and must not replace that of node 1.
+// The status section of a paused node must lose a merge if the cluster has moved on, even though that node still
+// claims quorum. Node 3 is paused while node 2 is down, so it never sees a loss of quorum. Nodes 1 and 2 then form a
+// majority and are granted a ticket. Node 2 fails again, and node 3 resumes and merges with node 1.
 func TestStatusSectionOfPausedNodeLosesMerge(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

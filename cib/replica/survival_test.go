@@ -47,8 +47,8 @@ func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The node that runs "cibadmin --upgrade" loses power before the other nodes have received
-// the request.
+// A node runs "cibadmin --upgrade", which increments admin_epoch, and loses power before the other nodes receive the
+// request. When it returns, its CIB must not replace the writes that the others have acknowledged since.
 func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin := w.nodes[2]
@@ -64,8 +64,8 @@ func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// An administrator runs "cibadmin --erase" on a node that has no quorum. The node then
-// rejoins the cluster.
+// An administrator runs "cibadmin --erase" on a node that has no quorum. When the node rejoins, the cluster must keep
+// its configuration.
 func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.isolate(w.nodes[2])
@@ -77,8 +77,9 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A replica joins and leaves during one synchronization, so two successive groups get the same tag. A
-// late echo from the first group must not count as an acknowledgement of a write in the second.
+// A late acknowledgement (echo) from an earlier group must not count for a write in the current group, even if both
+// groups have the same identifying tag. They get the same tag here because a replica joins and leaves during one
+// synchronization.
 func TestReplicaIgnoresEchoFromEarlierMembership(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -148,7 +149,8 @@ func pingdInDocument(n *node) string {
 	return ""
 }
 
-// The ping agent reports that connectivity is lost, and the dampening timer fires during a fault.
+// A dampened attribute value must reach the CIB even if its timer fires while nodes join or messagingd restarts. The
+// value here is pingd=0, by which the ping agent reports a loss of connectivity.
 func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, n *node){
 		"no fault": func(w *simCluster, n *node) { w.fireTimers(n) },

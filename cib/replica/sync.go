@@ -189,9 +189,8 @@ func (c *Core) tryChoose() {
 // the group to continue without them. All members receive that instruction at the same position in
 // the message order, so an unresponsive member reaches the same result when it resumes.
 //
-// A member may give that instruction only if it was in a group with all the unresponsive members.
-// Only such a member is sure to have every write that they acknowledged (virtual synchrony).
-// Without this rule:
+// A member may ask to skip the unresponsive members only if it was previously in a group with all of them. It is then
+// sure to have every write that they acknowledged (virtual synchrony). Without this rule, the following could happen:
 //
 //  1. Nodes 1 and 2 change the configuration while node 3 is down.
 //  2. Both hang, and node 3 starts with its old document and joins them.

@@ -27,16 +27,16 @@ type quorumState struct {
 	// stays valid even if a node without a running replica joins the ring. This happens at every restart,
 	// because a node joins the ring before its replica joins the group.
 	minor term
-	// The stamped flag is set if the document got a [stamp] under this quorum state and has not
-	// changed since.
+	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
+	// quorum state.
 	stamped bool
 }
 
 // hasTerms reports whether the group's protocol version supports election terms.
 func (c *Core) hasTerms() bool { return c.negotiated.version >= versionTerms }
 
-// setQuorumState replaces the quorum state. The waiting writes then need a new [stamp], because a
-// write may be acknowledged only under the quorum state in which it got its stamp.
+// setQuorumState replaces the quorum state. The unacknowledged writes must then be numbered again (see [stamp]),
+// because a write may be acknowledged only under the quorum state in which it was numbered.
 func (c *Core) setQuorumState(next quorumState) {
 	c.auth, c.promiseAt = next, 0
 	c.requireNewStamps()
@@ -52,19 +52,19 @@ func (c *Core) resetQuorumState() {
 	c.reportRing()
 }
 
-// leaveTerm is called when this replica may have missed writes. The replica then neither acknowledges
-// configuration writes nor gives them a [stamp] until the next group forms. (A new group always follows.) New
-// stamps could make this replica's document look newer than the documents of the departed members. A merge could
-// then drop a write that those members acknowledged.
+// leaveTerm is called when this replica may have missed writes. It stops the replica from acknowledging or numbering
+// configuration writes (see [stamp]) until the next group forms, which always happens. Further write numbers could
+// make this replica's document look newer than those of the departed members. A merge could then drop a write that
+// those members acknowledged.
 func (c *Core) leaveTerm() {
 	c.reports = nil
 	c.setQuorumState(quorumState{})
 }
 
-// isMajority reports whether the present nodes are certain to have every write that a
-// majority acknowledged. First, they must be a majority of the configured nodes. Second,
-// they must include a majority of the previous voters, counting only voters that kept
-// their disks. The second condition is waived if no node is absent.
+// isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. They
+// must be a majority of the configured nodes. Normally they must also include most of the previous voters, which are
+// the nodes that were configured when a majority last established a term. A voter that has lost its disk does not
+// count. The second condition can be waived if no node is absent.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
@@ -147,9 +147,9 @@ func (c *Core) establishTerm() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns how many members must have a write or a [term] on disk. Normally the number is wanted. The
-// lower number, least, is enough if the disks of all other members have failed. If the group has a majority,
-// either number guarantees that any later majority includes a member that has stored the write or term.
+// disksNeeded returns how many members must have a write or a [term] on disk. The first result is the normal
+// requirement. The second is a minimum that is enough if the disks of all other members have failed. If the group has
+// a majority, either number guarantees that any later majority includes a member that has stored the write or term.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -179,13 +179,13 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	}
 }
 
-// stampWeak sets the document's [stamp] for a write that belongs to no term. With this stamp, the document can win
-// a merge against the writes of absent replicas. The stamp may therefore be requested only by a member that has
-// all acknowledged writes (see [Core.onConfirm]).
+// stampWeak counts a write that was made with quorum but outside any term (see stamp.Weak). This can make the
+// document win a merge against the documents of absent replicas. It is therefore safe only if the member that made
+// the write has all acknowledged writes, which [Core.onConfirm] checks.
 func (c *Core) stampWeak() {
-	// In a two-node cluster, the other node may have writes from the last proposed [term] while this node
-	// has none. Those writes cannot have been acknowledged by a majority, which needs both nodes. Advance
-	// the stamp to that term, so that they do not win a merge against this write.
+	// In a two-node cluster, advance the document's [stamp] to the last proposed term. Otherwise the other node could
+	// win a merge with writes from that term that this node never received. Those writes can be discarded: no
+	// majority has acknowledged them, because a majority needs both nodes.
 	written, promised := &c.record.Written, term{Major: c.record.Promised.Major}
 	if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 		*written = stamp{Term: promised}
@@ -194,10 +194,12 @@ func (c *Core) stampWeak() {
 	c.auth.stamped = true
 }
 
-// stampUnchanged handles a configuration write that changed nothing, and reports whether the record must be
-// stored. Such a write may repeat a change that was first made without quorum. The change is now being
-// acknowledged, so it needs a [stamp], or a merge could discard it. In a major [term], no stamp is needed, because
-// the term itself makes a merge prefer the whole document. The term is then only noted in record.Repeated.
+// stampUnchanged handles a configuration write that changed nothing, and reports whether the replication metadata
+// must be stored. The write may repeat a change that was first made without quorum. The change is now being
+// acknowledged, so a later merge must not discard it.
+//
+// In a minor [term], the write gets a write number ([stamp]) for that purpose. A major term already makes a merge
+// prefer the document, so in that case the term is only noted in record.Repeated.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
 	if c.auth.established && c.auth.standing == standingMajority && c.record.lastWriteTerm() != c.auth.term {
 		c.record.Repeated = c.auth.term
@@ -225,9 +227,9 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	if c.fresh.hadAllWrites && c.record.Written.withoutMajority() && isConfigured(c.root) {
-		// This replica may have acknowledged a write that the joining members lack. The previous condition
-		// misses this case if a joining node has just booted. Such a node enters the ring before its replica
-		// joins the group, and no term is established in between.
+		// This replica may have acknowledged a write that the joining members lack, so claim quorum even though no
+		// term is established. This situation arises when a joining node has just booted: the group has no
+		// established term from the time that node enters the ring until its replica has joined.
 		return true
 	}
 	// Claim quorum if the group was a majority at its last synchronization. Even if it has shrunk since,

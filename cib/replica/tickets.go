@@ -58,10 +58,10 @@ func (d doubts) with(grant, ticket string) doubts {
 	return all
 }
 
-// denials counts the revocations of tickets that were not granted as far as the replicas knew. Such a
-// revocation still matters: the replicas may have lost their status section while another partition
-// holds the ticket. Each key combines the ticket and the revoking node, so that two partitions never
-// increment the same count. The map is never modified once it is in use.
+// A denials map counts the requests to revoke a ticket that the replicas did not know to be granted. A merge must
+// still honor such a request, because the replicas may have lost their status section while another partition holds
+// the ticket. Each key combines the ticket and the revoking node, so that two partitions never increment the same
+// count. The map is never modified once it is in use.
 type denials map[string]uint64
 
 // maxDenials bounds the number of keys in a denials map.
@@ -88,8 +88,7 @@ func (d denials) union(other denials) denials {
 	return all
 }
 
-// The exceed method reports whether d has counted more revocations of the ticket than the other map,
-// for any node.
+// The exceed method reports whether d contains a revocation of the ticket that the other map lacks.
 func (d denials) exceed(known denials, ticket string) bool {
 	prefix := shortHash(ticket)
 	for key, n := range d {
@@ -100,13 +99,14 @@ func (d denials) exceed(known denials, ticket string) bool {
 	return false
 }
 
-// supersedesDenials reports whether a merge must ignore the revocation counts ([denials]) in another record of the
-// same document. The counts are ignored if the other record has missed a major [term]. The group in that term knew
-// of every revocation that an earlier majority had acknowledged. Any grant that the group made is therefore newer
-// than those revocations.
+// supersedesDenials reports whether the ticket revocations counted in the other record (see [denials]) are obsolete,
+// so that a merge must ignore them. Both records must belong to the same document. The revocations are obsolete if a
+// majority has since begun a new [term]. That majority knew of every revocation that an earlier majority had
+// acknowledged, so any grant that it made is newer.
 //
-// The counts are not ignored if the other record's latest term is a minor one. A group with a minor
-// term may have acknowledged a revocation at any time, even after such a grant.
+// The revocations still count if the other record's latest term is a minor one (quorum without a majority). A group
+// in a minor term can run at the same time as the majority, so it may have revoked a ticket after the majority
+// granted it.
 func (r *record) supersedesDenials(other *record) bool { return r.supersedes(other) }
 
 // trackTickets records the ticket grants that a write created or revoked, and reports whether the
@@ -138,10 +138,10 @@ func (c *Core) trackTickets(old *etree.Element, origin messaging.MemberID, seq u
 	return revoked
 }
 
-// mayRevoke reports whether the write that was just applied must be treated as a ticket revocation, even if it
-// ended no grant in this replica's document. That is the case if the write changed, deleted or named a ticket that
-// is now not granted. The client will rely on the ticket being revoked, so the write must wait for the disks. This
-// replica's status section may be outdated, or an earlier revocation may not be on disk yet.
+// mayRevoke reports whether the write that was just applied might be a ticket revocation: it changed, deleted or
+// named a ticket that is now not granted. The client will rely on the revocation, so the write must be on disk before
+// it is acknowledged. This applies even if the ticket already appeared to be revoked, because this replica's status
+// section may be outdated, or the earlier revocation may not be on disk yet.
 func (c *Core) mayRevoke(old *etree.Element, data []byte) bool {
 	for before := range document.Children(ticketsOf(old), "ticket_state") {
 		id := document.ID(before)
@@ -172,10 +172,9 @@ func (g grants) exceed(other grants) bool {
 	return false
 }
 
-// revokeDoubtedGrants is called after a write. It looks at the grants that were dropped earlier without a
-// revocation (c.doubts). If the write revoked or deleted the ticket of such a grant, the grant is now recorded as
-// revoked. The method reports whether it recorded any revocation. The argument next holds the grants after the
-// write.
+// revokeDoubtedGrants checks whether a write has revoked or deleted a ticket that this replica had already dropped as
+// a precaution (see [doubts]). If so, it records the dropped grant as revoked, so that a merge ends the grant in
+// other partitions too. It reports whether it recorded any revocation. The argument holds the grants after the write.
 func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	var remaining doubts
 	for _, grant := range slices.Sorted(maps.Keys(c.doubts)) {
@@ -194,9 +193,9 @@ func (c *Core) revokeDoubtedGrants(next grants) (revoked bool) {
 	return revoked
 }
 
-// isOutdated reports whether the status section that a merge chose is outdated. The section is outdated if the
-// cluster continued without the member that supplies the section. The other members may then have begun to revoke
-// that member's tickets, and lost power before they finished.
+// isOutdated reports whether the cluster continued without the member whose status section a merge has chosen. The
+// tickets in that section then cannot be trusted: the other members may have begun to revoke them, and lost power
+// before they finished.
 //
 // A later minor [term] alone does not prove that the cluster continued, because with two_node both sides may have
 // kept quorum. A section is also not outdated merely because it comes from a snapshot, or from a replica that had
@@ -240,8 +239,8 @@ func (c *Core) revokeEndedGrants(root *etree.Element, source statement) bool {
 	return changed
 }
 
-// revocationOf returns the reason to log if a client's revocation has ended the grant of a ticket in
-// the chosen status section. It returns "" if the grant still stands.
+// revocationOf checks whether a client has revoked a ticket that the chosen status section still shows as granted. If
+// so, it returns an explanation for the log. Otherwise it returns "".
 func (c *Core) revocationOf(ticket string, source statement) string {
 	switch {
 	case slices.Contains(c.record.Revoked, c.grants[ticket]):

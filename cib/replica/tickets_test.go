@@ -16,8 +16,8 @@ func (w *simCluster) setTicket(n *node, granted bool) {
 	w.request(n, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data})
 }
 
-// A two_node cluster splits, and node 1 fences node 2. Node 1 keeps quorum and the ticket
-// throughout. When node 2 returns, it joins the ring before its cibd starts.
+// A two_node cluster splits, and node 1 fences node 2 and keeps quorum. Node 1 must keep its ticket when node 2
+// returns, even though node 2 joins the ring before its cibd starts.
 func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 	for name, fault := range map[string]func(w *simCluster, survivor, fenced *node){
 		"control": func(w *simCluster, _, _ *node) { w.drain() },
@@ -60,8 +60,9 @@ func TestFencedNodeDoesNotRevokeTicketOfSurvivor(t *testing.T) {
 	}
 }
 
-// Node 3 is isolated with a granted ticket. The majority revokes the ticket while its disks are slow, and then
-// loses power.
+// An acknowledged ticket revocation must survive a power loss even if the disks are slow. Node 3 is isolated while
+// the ticket is granted. The majority revokes the ticket and loses power. The merge with node 3 must not bring the
+// grant back if the revocation was acknowledged.
 func TestTicketRevocationSurvivesSlowDisks(t *testing.T) {
 	withControl(t, "slow disks", func(t *testing.T, slow bool) {
 		w := newRunningCluster(t, 3, nil)

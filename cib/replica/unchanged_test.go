@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Node 3 stores a new resource and loses power before the others have received it. A fourth node is
-// added. The administrator, who was told that the outcome is unknown, then deletes the resource. The
-// deletion changes nothing, but it is acknowledged, so the resource must not return with node 3.
+// An acknowledged deletion must last even if it changed nothing at the time. Node 3 stores a new resource and loses
+// power before the others have received it, so the administrator does not know whether the resource exists. After a
+// fourth node is added, the administrator deletes the resource. It must not reappear when node 3 returns.
 func TestAcknowledgedNoOpWriteSurvivesNodeListChange(t *testing.T) {
 	withControl(t, "a node is added", func(t *testing.T, grows bool) {
 		w := newSimCluster(t, 1, 4)

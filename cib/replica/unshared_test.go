@@ -18,8 +18,10 @@ func (w *simCluster) rebootOnly(nodes ...*node) {
 	}
 }
 
-// A node that has never had quorum with its document accepts changes, reboots, and meets one node of the majority.
-func TestDocumentThatNeverHadQuorumLosesToAcknowledgedWrite(t *testing.T) {
+// The majority's acknowledged write must survive a merge with a document that has more changes but has never had
+// quorum. Node 1 accepts those changes while it is alone. After a reboot, it first merges with only one node of the
+// majority.
+func TestAcknowledgedWriteSurvivesMergeWithNodeThatNeverHadQuorum(t *testing.T) {
 	clusters := map[string]func(*testing.T) *simCluster{
 		"new cluster":      func(t *testing.T) *simCluster { return newSimCluster(t, 1, 3) },
 		"upgraded cluster": func(t *testing.T) *simCluster { return newRunningCluster(t, 3, withoutTerms) },
@@ -52,8 +54,9 @@ func TestDocumentThatNeverHadQuorumLosesToAcknowledgedWrite(t *testing.T) {
 	}
 }
 
-func TestDocumentThatNeverHadQuorumCanStillWin(t *testing.T) {
-	// Each function prepares node 1 and the majority. Node 1 then accepts one more write without quorum.
+func TestNodeThatNeverHadQuorumWinsMergeInSpecialCases(t *testing.T) {
+	// Each function sets up a cluster in which node 1 must win the merge, even though its latest write is made
+	// without quorum.
 	for name, prepare := range map[string]func(*testing.T) *simCluster{
 		"the majority is not configured": func(t *testing.T) *simCluster {
 			w := newSimCluster(t, 1, 3)

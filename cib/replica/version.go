@@ -87,10 +87,10 @@ func negotiateVersion(
 	return t
 }
 
-// gainTermsBefore switches the group to a protocol version with terms before an administrator's write is sent. It
-// starts a synchronization if the last member whose release lacks terms has left. The write would cause a
-// synchronization anyway (see [Core.noteOutcome]). If the write were applied first, it would get no [stamp], and a
-// merge could replace it with the departed member's document.
+// gainTermsBefore is called before an administrator's write is sent. If the last member whose release lacks election
+// terms has left, it starts a synchronization, so that the group switches to a protocol version with terms. Under the
+// old version, the write would get no write number ([stamp]), and could be lost in a merge with the departed member.
+// The synchronization costs nothing extra, because the write would cause one anyway (see [Core.noteOutcome]).
 func (c *Core) gainTermsBefore(m *message) {
 	if c.hasTerms() || c.mode != ModeReady || len(c.members) == 1 || m.Kind != kindWrite || m.Meta.Client == controllerClient {
 		return

@@ -34,9 +34,9 @@ func (w *simCluster) failWriteDuringStart(early, late *node, req cib.Request) {
 	}
 }
 
-// Both nodes are needed for quorum. The disk of node 2 fails, so some acknowledged writes are only on
-// the disk of node 1. Both nodes reboot, and the replica of node 2 starts first. It receives a write
-// that changes nothing and is not acknowledged. That write must not make its document win the merge.
+// An unacknowledged write that changes nothing must not make an outdated document win a merge. In this cluster, both
+// nodes are needed for quorum. The disk of node 2 fails, so some acknowledged writes are only on the disk of node 1.
+// Both nodes reboot, and the replica of node 2 starts first and receives the no-op write.
 func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 2, nil)
@@ -63,10 +63,9 @@ func TestWritesStoredOnOneDiskSurviveReboot(t *testing.T) {
 	})
 }
 
-// Node 1 makes a change without quorum. A client repeats the request once there is a majority. The repeated
-// request changes nothing, but is acknowledged. Node 3 misses all this. After a power failure, its replica starts
-// first, and receives a write that changes nothing and is not acknowledged. That write must not make its document
-// win the merge.
+// An acknowledged change must survive a failed write on an outdated node. Node 1 makes the change without quorum, and
+// a majority acknowledges it when the client repeats the request. Node 3 misses both requests. After a power failure,
+// the replica of node 3 starts first, and receives a write that changes nothing and fails.
 func TestFailedWriteAtStartupDoesNotWinMerge(t *testing.T) {
 	withControl(t, "write during the start", func(t *testing.T, write bool) {
 		w := newRunningCluster(t, 3, nil)
@@ -95,8 +94,9 @@ func TestFailedWriteAtStartupDoesNotWinMerge(t *testing.T) {
 	})
 }
 
-// Node 1's messagingd dies while its cibd keeps running. The other nodes acknowledge a write and
-// reboot. When node 1's replica rejoins, the ring has quorum, but the other replicas do not run yet.
+// After a messaging outage, a replica must not acknowledge a write that a later merge would discard. Node 1's
+// messagingd dies while its cibd keeps running. The other nodes acknowledge a write and reboot. When node 1's
+// outdated replica rejoins, the ring has quorum, but the other replicas do not run yet.
 func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true
@@ -122,8 +122,9 @@ func TestReplicaWaitsForPeersAfterMessagingOutage(t *testing.T) {
 	w.wantKeptIfAcknowledged(id)
 }
 
-// Node 1 is isolated, but never receives the quorum view that reports the loss of quorum. The other nodes
-// acknowledge a write and reboot. Node 1's next view is of a ring that has quorum and no other replica.
+// After a split, a replica must not acknowledge a write that a later merge would discard, even if it was never told
+// that it had lost quorum. Node 1 is isolated while the other nodes acknowledge a write and reboot. The next ring
+// that node 1 sees has quorum, but no other replica runs in it.
 func TestReplicaWaitsForPeersAfterUnnoticedSplit(t *testing.T) {
 	w := newRunningCluster(t, 3, nil)
 	w.quiet = true

@@ -40,20 +40,21 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (operation.Outcome, e
 // executeWrite applies a client's write, updates the record, and stores the result if necessary.
 func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, effect, error) {
 	old, req := c.root, cib.Request(*m.Req)
-	if req.Op == cib.OpDeleteAttrs { // older releases refuse it, and all members must decide alike
+	if req.Op == cib.OpDeleteAttrs { // older releases refuse this operation, so all members must
 		return cib.Result{}, needsStorage, &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf("Operation %q is not supported", req.Op)}
 	}
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:
-		return cib.Result{}, needsStorage, err // needsStorage leaves cachedResult.Light unset, as all releases do
+		// use needsStorage, so that all releases cache the same result (Light unset)
+		return cib.Result{}, needsStorage, err
 	case c.root == old:
 		return out.Result, c.effectWithoutChange(m.Req), nil
 	}
 	held := len(c.grants)
 	revoked := c.trackTickets(old, from, m.Seq)
-	// Give the write a stamp, so that a merge prefers this document. The controllers' own writes (HeldOnly)
-	// need no such protection, because every new DC repeats them.
+	// Give the write a number (see [stamp]), so that a merge prefers this document and keeps the write. The
+	// controllers' own writes (HeldOnly) need no such protection, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.stampWrite(from)
 		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
