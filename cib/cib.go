@@ -108,8 +108,8 @@ type Change struct {
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
 	// Line is an opaque token that [WatchAfter] needs to resume a watch from this change. It is "" if resuming is
-	// impossible. The token identifies an uninterrupted sequence of changes in which no version number occurs
-	// twice. All changes in that sequence have the same token.
+	// impossible. The version alone is not enough, because version numbers can be reused. All changes with the same
+	// token belong to one uninterrupted sequence, in which each version number is unique.
 	Line string
 }
 
@@ -213,8 +213,8 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
-// AttrBootID is the transient attribute that identifies the boot during which a node's other transient
-// attributes were set. The DC writes it.
+// AttrBootID is the transient attribute that holds a node's boot ID. It shows during which boot the node's other
+// transient attributes were set. The DC writes it.
 const AttrBootID = "#boot-id"
 
 // AttrDiscarded is the transient attribute that reports configuration changes lost in a merge of

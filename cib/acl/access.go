@@ -21,8 +21,8 @@ const (
 	Write
 )
 
-// forChild returns a user's right to a child element, given the user's right r to its parent. The
-// argument holds the permission types (read, write, deny) that select the child itself.
+// forChild returns a user's right to a child element, given the user's right r to the parent. The argument k holds
+// the permissions (read, write, deny) that the ACLs set directly on the child.
 func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -51,8 +51,8 @@ func (r Rules) On(root *etree.Element) Access {
 	for _, p := range r.list {
 		found, err := xpath.Owners(root, p.xpath)
 		if err != nil && p.kind == deny {
-			// There is no way to know what the invalid deny rule was meant to protect, so
-			// deny everything.
+			// This deny rule is invalid, so there is no way to know which elements it was meant to protect. Deny
+			// everything.
 			return Access{root: root}
 		}
 		a.denies = a.denies || p.kind == deny

@@ -108,8 +108,8 @@ func (d *difference) checkDelete(g *Guard, e *etree.Element) {
 	}
 }
 
-// checkCreate records that the write added an element. If the element contains the placeholder for a
-// hidden value, the user must have copied it from unreadable content, so the write is denied.
+// checkCreate records that the write added an element. It denies the write if the element contains the placeholder of
+// a hidden value, because the write has then copied content that the user may not read.
 func (d *difference) checkCreate(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||

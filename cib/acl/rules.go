@@ -82,10 +82,9 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the
-// replicas' clocks differ and all replicas must get the same result. An option set with a
-// rule can therefore enable ACLs, even while the rule is false, but can never disable
-// them.
+// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the replicas' clocks differ and
+// all replicas must get the same result. In an option set that has a rule, enable-acl=true therefore always counts,
+// and enable-acl=false is always ignored.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")
@@ -95,7 +94,7 @@ func Enabled(root *etree.Element) bool {
 	always := &etree.Element{Tag: "crm_config"}
 	for set := range document.Children(config, "cluster_property_set") {
 		if document.Child(set, "rule") == nil {
-			always.Child = append(always.Child, set) // not AddChild, which would remove the set from the document
+			always.Child = append(always.Child, set) // AddChild would remove the set from the document
 			continue
 		}
 		for nv := range document.All(set, "nvpair") {

@@ -48,9 +48,9 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// update updates the index for a new version of the transient_attributes
-// element. It returns false if the index must be rebuilt instead. An update is possible
-// only if the existing attributes kept their positions and any new ones were appended.
+// The update method adjusts the index to a new version of the transient_attributes element. This works only if the
+// existing attributes kept their positions and any new ones were appended. Otherwise the method returns false, and
+// the caller must rebuild the index.
 func (n *nodeIndex) update(of *etree.Element) bool {
 	if n.element == of {
 		return true

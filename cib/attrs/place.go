@@ -77,8 +77,8 @@ func Spelling(root *etree.Element, id, name string) string {
 	return name
 }
 
-// owner returns the element whose attribute sets can hold the name-value pair, or nil if
-// that element does not exist.
+// The owner method returns the parent of the attribute sets that p refers to, such as a node element or the
+// crm_config section. It returns nil if that element does not exist.
 func (p Place) owner(root *etree.Element) *etree.Element {
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
@@ -193,14 +193,15 @@ func IsShared(root, set *etree.Element) bool {
 // yet. If anySet is true and the owner element has sets, the first one is chosen. Otherwise the set
 // with the usual ID is preferred.
 //
-// Three kinds of sets are never chosen: references to another set, sets with a rule, in which the
-// nvpair might not take effect, and shared sets, in which it would also affect other elements.
+// HomeSet never chooses a set that is only a reference to another set. It also skips a set that has a rule, because
+// the nvpair might not take effect there, and a shared set, because the nvpair would affect other elements too.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	return homeSet(root, owner, tag, usual, anySet, func(*etree.Element) bool { return true })
 }
 
-// SetForNewPair is like [HomeSet], but also avoids a set that an unconditional set would override for the given name.
-// It returns an empty element that stands for the set in a modify request.
+// SetForNewPair chooses the attribute set for a new nvpair, as [HomeSet] does. In addition, it skips a set if the new
+// value would be overridden by another set that has no rule. The result is an element for the chosen set, without
+// children, for use in a modify request.
 func SetForNewPair(root, owner *etree.Element, tag, usual, name string, anySet bool) *etree.Element {
 	order := rule.PrecedenceOf(root, owner, tag).Unconditional()
 	id := homeSet(root, owner, tag, usual, anySet, func(set *etree.Element) bool { return order.Prevails(set, name) })
@@ -302,7 +303,8 @@ func (p Place) precedence(root *etree.Element) rule.Precedence {
 	return rule.PrecedenceOf(root, p.owner(root), p.setTag())
 }
 
-// Overridden returns a warning if another set overrides the value that [Place.Update] would write, or "".
+// Overridden checks whether the value that [Place.Update] would write is overridden by another attribute set. If so,
+// it returns a warning. Otherwise it returns "".
 func (p Place) Overridden(root *etree.Element, value string) string {
 	_, data := p.Update(root, value)
 	for nv := range document.All(data, "nvpair") {

@@ -3,7 +3,8 @@
 
 package attrs
 
-// StoppedForRestart is the target-role value that stops a resource during a restart. Roles are case-insensitive,
-// and no other command uses this capitalization. If an administrator stops the resource during the restart, the
-// value therefore changes. The restart then leaves the resource stopped.
+// StoppedForRestart is the target-role value that a restart uses to stop a resource. Its unusual capitalization lets
+// the restart recognize its own setting: roles are case-insensitive, and no other command spells the value this way.
+// If an administrator stops the resource in the meantime, the spelling changes, and the restart leaves the resource
+// stopped.
 const StoppedForRestart = "STOPPED"

@@ -48,9 +48,9 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		errs:    wire.Errors(),
 		batcher: &updateBatcher{},
 		reads:   newCallStream(api.Queries),
-		// Passing a call option, no matter which, makes the write stream use the regular gRPC connection
-		// instead of a direct stream. On a direct stream, the daemon would not notice that the client has
-		// closed the stream while a write is waiting.
+		// Keep the write stream on the regular gRPC connection; passing any call option has that effect. Without an
+		// option, the ipc package would use its faster "direct" transport. With that transport, the daemon would not
+		// notice if the client closed the stream while a write was waiting.
 		writes: newCallStream(api.Writes, grpc.WaitForReady(false)),
 	}, nil
 }
@@ -108,7 +108,7 @@ func (c *Client) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	}
 	up.User = cmp.Or(up.User, c.user)
 	if up.Permanent || up.Everywhere || up.Flush {
-		return c.setAttr(ctx, wire.FromUpdate(up)) // such updates are slow and would delay a whole batch
+		return c.setAttr(ctx, wire.FromUpdate(up)) // these updates are slow, so batching them would delay the others
 	}
 	return c.sendOrQueue(ctx, wire.FromUpdate(up))
 }

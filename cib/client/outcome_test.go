@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// The outcome of a write must survive the trip through gRPC, and an unreachable daemon must be reported as
-// "not sent".
+// An error that the client receives over gRPC must still say whether the write took effect. If the daemon is
+// unreachable, the error must say that the write was not sent.
 func TestClientErrorsReportWriteOutcome(t *testing.T) {
 	c, stop := serve(t)
 	away, err := Dial(filepath.Join(t.TempDir(), "none.sock"))

@@ -43,8 +43,8 @@ func newCallStream[S any](open func(context.Context, ...grpc.CallOption) (S, err
 	return &callStream[S]{open: open, options: options, lifetime: lifetime, close: end}
 }
 
-// use calls exchange with the stream, and closes the stream if exchange fails or ctx ends. It
-// returns errNotStreamed if no stream is open or the stream is busy.
+// The use method runs one request on the stream by calling the function exchange. It closes the stream if that
+// function fails or ctx ends. It returns errNotStreamed if no stream is open or the stream is busy.
 func (s *callStream[S]) use(ctx context.Context, exchange func(S) (*cibv1.DoResponse, error)) (*cibv1.DoResponse, error) {
 	if ctx.Err() != nil || s.lifetime.Err() != nil || !s.mu.TryLock() {
 		return nil, errNotStreamed
@@ -96,8 +96,8 @@ func (c *Client) streamQuery(ctx context.Context, query *cibv1.DoRequest) (*cibv
 	})
 }
 
-// streamWrite sends a write over the write stream. The error errNotStreamed makes the caller send the
-// write again. It is therefore returned only if the daemon cannot have executed the write.
+// streamWrite sends a write over the write stream. It returns errNotStreamed only if the daemon has certainly not
+// executed the write, because the caller responds to that error by sending the write again.
 func (c *Client) streamWrite(ctx context.Context, write *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	return c.writes.use(ctx, func(stream cibv1.Store_WritesClient) (*cibv1.DoResponse, error) {
 		req := &cibv1.WritesRequest{Write: write}

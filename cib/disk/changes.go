@@ -181,9 +181,9 @@ func Changes(dir string) iter.Seq2[Change, error] {
 // changesSince returns the changes that were logged after a particular cib.xml was written, oldest
 // first. The digest identifies that file.
 //
-// The argument isCurrentFile is true if the file is the present cib.xml, and false if it is a backup. If the log
-// shows that a newer cib.xml once existed, an administrator may have restored the present file on purpose. In that
-// case, changesSince returns no changes for the present file.
+// The argument isCurrentFile is true for cib.xml and false for a backup. For cib.xml, no changes are returned if the
+// log shows that a newer cib.xml once existed. An administrator may have restored the older file on purpose, and
+// replaying the log would undo that.
 func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

@@ -151,9 +151,8 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
-// Ahead returns how far cib.xml lags behind, as the size in bytes of the logged changes that the file
-// lacks. The size of the whole document is counted if cib.xml has no digest, or if the document was
-// loaded from another file.
+// Ahead returns the size in bytes of the changes that are in the log but not yet in cib.xml. The result also includes
+// the size of the whole document if cib.xml has no digest, or if the document was loaded from another file.
 func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
@@ -273,8 +272,8 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	}
 	s.pendingBytes += len(records)
 	if mark != newest.Mark {
-		// The last version changed only the Mark. Older releases cannot read a log record that leaves the
-		// document unchanged, so store the Mark by rewriting cib.xml.
+		// In the last version, only the metadata (the [Mark]) changed. Store it by rewriting cib.xml, because older
+		// releases cannot read a log record that leaves the document unchanged.
 		return s.save(newest)
 	}
 	if s.log.size >= s.log.maxSize && s.Settle() == nil { // a failure is not urgent, because the changes are in the log
@@ -298,8 +297,8 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
-	// Make no backup if only the Mark changed, because a new backup would displace an
-	// older configuration.
+	// Make no backup if only the metadata (the [Mark]) changed. The number of backups is limited, so a new one would
+	// overwrite the backup of an older configuration.
 	sameConfig := s.consistent && s.pendingBytes == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {
@@ -308,7 +307,7 @@ func (s *Store) save(v Marked) error {
 	// Remove Pacemaker's signature file. Pacemaker rejects a CIB file with a wrong
 	// signature, but accepts one without a signature.
 	removeSignature(s.path())
-	next := s.next // advanced only on success, so that retries displace no further backups
+	next := s.next // s.next advances only on success, so all retries overwrite the same backup
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)

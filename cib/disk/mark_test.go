@@ -59,8 +59,8 @@ func TestDiscardedDocumentsArePrunedAndKeptPrivate(t *testing.T) {
 	}
 }
 
-// When only the mark changes, cib.xml is replaced without a backup, so no older file has the new mark.
-// The change log must keep a copy of the mark, in case cib.xml is lost.
+// The latest replication metadata (the Mark) must be recovered from the change log if cib.xml is damaged. The backups
+// may lack it, because a change to the metadata alone replaces cib.xml without making a backup.
 func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

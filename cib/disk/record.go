@@ -97,9 +97,9 @@ func recordLimits() document.Limits {
 	return lim
 }
 
-// isReadable reports whether a log record is certain to be within the parser's limits. A record can
-// exceed the limits even if the old and new documents do not. This is because each change takes several
-// elements, and has a path that contains the IDs of all ancestors.
+// isReadable reports whether a log record is certain to be within the XML parser's limits. A record can exceed the
+// limits even if the old and new documents do not. The record needs several XML elements to describe each change, and
+// the path of a changed element contains the IDs of all its ancestors.
 func isReadable(record []byte) bool {
 	lim := recordLimits()
 	if len(record) <= lim.Value {

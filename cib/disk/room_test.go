@@ -93,7 +93,8 @@ func TestMakeRoomRemovesOldestSchedulerInputs(t *testing.T) {
 	}
 }
 
-// Pacemaker signs its files. It rejects a file with a wrong signature but accepts an unsigned one.
+// When the store overwrites a file, it must remove Pacemaker's signature of that file. Pacemaker rejects a file with
+// a wrong signature but accepts an unsigned one.
 func TestStoreRemovesObsoletePacemakerSignatures(t *testing.T) {
 	s := open(t, t.TempDir())
 	sign := func(name string) string {
@@ -136,8 +137,9 @@ func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
 	}
 }
 
-// A write can fail although the space check passes, for example because of a quota. The daemon then retries forever.
-func TestFailedSavesDoNotDisplaceTheBackups(t *testing.T) {
+// Repeated failures to save must not delete the backups one after another. A save can keep failing even though the
+// disk has free space, for example because of a quota, and the daemon retries forever.
+func TestRepeatedSaveFailuresKeepOlderBackups(t *testing.T) {
 	s := open(t, t.TempDir())
 	for e := range uint64(6) {
 		if err := s.Save(doc(e)); err != nil {

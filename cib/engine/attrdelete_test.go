@@ -57,9 +57,9 @@ func TestDeletingAttributeAffectsOnlyItsNode(t *testing.T) {
 	}
 }
 
-// Node 1 misses the creation of a permanent attribute, and the cluster then restarts. The ring has
-// quorum, but only the cibd of node 1 runs so far. A client asks it to delete the attribute. If the
-// deletion is acknowledged, it must not be lost.
+// If a node acknowledges the deletion of an attribute, the deletion must last even if the node's CIB was outdated.
+// Here, node 1 misses the creation of a permanent attribute, and the cluster restarts. A client then deletes the
+// attribute on node 1, while the ring has quorum but no other cibd runs yet.
 func TestAcknowledgedDeletionOfPermanentAttributeIsNotLost(t *testing.T) {
 	t.Run("by name", func(t *testing.T) { deleteOnOutdatedNode(t, false) })
 	t.Run("by pattern", func(t *testing.T) { deleteOnOutdatedNode(t, true) })

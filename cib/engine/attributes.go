@@ -123,16 +123,16 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 			document.Add(nodes, "nvpair", "id", document.ID(nv), "name", place.Name)
 		}
 	}
-	// Send the request even if it changes nothing. The caller will rely on the current values of the attributes.
-	// Unless a write confirms those values, a later merge of partitions could replace them.
+	// Send the request even if the attributes already have the requested values. The caller will rely on those
+	// values, and a later merge of partitions could replace them unless an acknowledged write has confirmed them.
 	req.Data = document.Compact(nodes)
 	_, err := e.Do(ctx, req)
 	return err
 }
 
-// notAttempted converts the error of the cib_sync request that precedes an attribute update. The update itself was
-// never sent. If the error says that a change took effect or may have, it is therefore replaced by an error that
-// says that nothing changed.
+// notAttempted returns the error for an attribute update that was never sent because the preceding cib_sync request
+// failed with err. That error may claim that a change took effect or may have. In that case, notAttempted replaces it
+// with an error that says that nothing changed.
 func notAttempted(err error) error {
 	if failed, ok := errors.AsType[*cib.Error](err); ok && (failed.What == cib.OutcomeOpen || failed.What == cib.OutcomeMade) {
 		return &cib.Error{

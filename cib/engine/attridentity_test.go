@@ -26,8 +26,9 @@ func startListedNode(t *testing.T) *Engine {
 	return e
 }
 
-// Node names are case-insensitive, and agents such as pgsql convert them to lower case. The scheduler
-// finds a node's history by the exact name in its node_state, so an update must not change that name.
+// An attribute update that names a node in different letter case must not change the name in its node_state, because
+// the scheduler finds the node's history by the exact name. Agents such as pgsql send such updates: they convert node
+// names to lower case.
 func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
 	for _, dampen := range []time.Duration{0, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
@@ -45,7 +46,8 @@ func TestAttributeUpdateKeepsSpellingOfNodeName(t *testing.T) {
 	}
 }
 
-// Two attribute names get the same default nvpair ID if they differ only in characters that are invalid in an ID.
+// Two attributes must keep separate values even if they have the same default nvpair ID. That happens when their
+// names differ only in characters that are invalid in an ID.
 func TestAttributesWithSameDefaultIDDoNotOverwriteEachOther(t *testing.T) {
 	for _, scope := range []attrs.Scope{attrs.ScopeStatus, attrs.ScopeNodes} {
 		for _, names := range [][]string{{"master-主库", "master-从库", "master-备库"}, {"disk/a", "disk:a", "disk.a"}} {

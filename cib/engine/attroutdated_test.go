@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The ring has quorum, but only the cibd of node 1 runs so far. Its copy of the CIB may lack an nvpair
-// that the other nodes have. It must not update that attribute yet, because it might create a second
-// nvpair with another ID.
+// Node 1 must not update a permanent attribute while its CIB may be outdated. The other nodes may already have an
+// nvpair for the attribute, and node 1 would create a second one with another ID. In this test, the ring has quorum
+// but cibd runs only on node 1.
 func TestPermanentAttributeIsNotUpdatedFromOutdatedCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()

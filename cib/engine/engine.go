@@ -266,8 +266,8 @@ func (e *Engine) run() {
 			return
 		case ev := <-e.events:
 			e.handle(ev)
-			// Handle the events that are already queued before waking the disk writer, so
-			// that a batch of writes shares one sync and one echo.
+			// Handle the events that are already queued before waking the disk writer, so that a batch of writes
+			// needs only one disk sync and one acknowledgement message.
 			for range len(e.events) {
 				e.handle(<-e.events)
 			}
@@ -366,8 +366,8 @@ type dampeningTimer struct {
 	deadline time.Duration // on the monotonic clock
 }
 
-// startTimer starts a timer unless one with the same name expires no later. A running timer expires later if the
-// attribute's delay has been shortened.
+// startTimer starts the dampening timer of an attribute. If the attribute already has a running timer, only the timer
+// that expires first is kept. The new timer can expire first if the dampening delay has been shortened.
 func (e *Engine) startTimer(a *replica.StartTimer) {
 	name, deadline := a.Name, e.clk.Now()+a.After
 	if old, runs := e.timers[name]; runs {

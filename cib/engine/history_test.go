@@ -41,7 +41,8 @@ func TestChangeHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// A version number can be reused after versions go backward or the whole document is replaced.
+// The change history must start over when the version goes backward or the whole document is replaced, because an
+// earlier version number can then be reused for a different document.
 func TestReusedVersionNumberResetsChangeHistory(t *testing.T) {
 	var p changeHistory
 	p.startLine(queuedChange{Change: cib.Change{Version: version(5)}})

@@ -41,8 +41,8 @@ func recordResult(t testing.TB, e *Engine, resource, call int) {
 func TestLoneReplicaResumesWithEveryAcknowledgedChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		writes, want int
-		cut          int // bytes of the last change that the process did not write before it was killed
-		removeAt     int // the write before which the file is removed
+		cut          int // bytes to cut from the last change, as if the daemon was killed while writing it
+		removeAt     int // remove the snapshot file before the write with this number
 	}{
 		"a few changes":         {writes: 5, want: 5},
 		"many changes":          {writes: 2000, want: 2000},

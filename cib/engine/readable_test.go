@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// The name from "cibadmin --user" is copied into update-user. It may contain a control character, for
-// example from a mistyped key.
+// A write must be refused if its user name contains a control character, for example from a typo in "cibadmin
+// --user". The name is copied into the update-user attribute, where it would make the stored CIB unreadable.
 func TestControlCharacterInUserNameDoesNotDamageStoredCIB(t *testing.T) {
 	for user, accepted := range map[string]bool{"alice": true, "alice\x1b[D": false} {
 		dir := t.TempDir()
@@ -152,9 +152,9 @@ func TestEveryAcceptedWriteCanBeReadBack(t *testing.T) {
 	})
 }
 
-// A deletion can exceed the parser's limits in two ways. It joins the text before and after the deleted
-// element into one value. Its log record also has a path that contains the IDs of all the element's
-// ancestors.
+// The stored CIB must remain readable after any accepted deletion. Even a deletion can exceed the XML parser's
+// limits, in two ways. The text before and after the deleted element is joined into one longer value. The deletion's
+// log record also contains the IDs of all the element's ancestors in a single path.
 func TestDocumentIsReadableAfterDeletion(t *testing.T) {
 	deleted := 0
 	for _, operand := range awkwardOperands() {

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// After cibd has recovered from a damaged cib.xml, its replica may have lost writes, so it no longer counts toward
-// a majority of up-to-date replicas (it is not a voter). cibd is then restarted before it has connected to
-// messagingd. The restart must not make the replica a voter again.
+// A replica that has recovered from a damaged cib.xml may have lost writes, so it stops being a voter: it no longer
+// counts toward a majority of up-to-date replicas. This must remain so if cibd restarts before it has connected to
+// messagingd.
 func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}

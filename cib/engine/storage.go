@@ -45,8 +45,8 @@ type storage struct {
 	mark         replica.Mark       // mark of the latest version
 	saved        uint64             // index of the latest version that was stored
 	discards     []*etree.Element   // discarded documents, which must be saved before any version
-	rescued      bool               // RunDir has a document that is needed until the CIB directory has caught up
-	copied       []*etree.Element   // the discarded documents that RunDir has
+	rescued      bool               // RunDir holds a temporary copy of a CIB that could not be stored
+	copied       []*etree.Element   // the discarded documents that were copied to RunDir
 	wait         time.Duration      // delay before the next retry of a failed save
 	behind       bool               // cib.xml lacks some logged changes
 	since        time.Duration      // time of the first change that cib.xml lacks
@@ -128,7 +128,7 @@ func (e *Engine) saveOnce() bool {
 		e.met.saved.Observe((e.clk.Now() - begin).Seconds())
 		if err != nil {
 			e.met.saveErrors.Inc()
-			e.keepUnsaved() // before the other replicas hear of the failure, and acknowledge a write without this disk
+			e.keepUnsaved() // do this first: once the failure is reported, other replicas stop waiting for this disk
 		}
 		last := e.disk.unsaved[len(e.disk.unsaved)-1]
 		if e.post(e.ctx, &replica.Stored{Index: last.Index, Err: err}) != nil {
@@ -272,7 +272,8 @@ func (e *Engine) saveAndRequestRestart() error {
 	if err := e.copyToRunDir(e.current.Load().root, e.disk.mark); err != nil {
 		return err
 	}
-	// The next process may see another file system, which has no CIB yet.
+	// After the restart, the CIB directory may be on another file system and be empty. Remove the marker file, so
+	// that the daemon uses the temporary copy even then.
 	if err := os.RemoveAll(e.needsStoredFile()); err != nil {
 		return err
 	}
@@ -280,8 +281,9 @@ func (e *Engine) saveAndRequestRestart() error {
 	return nil
 }
 
-// keepUnsaved copies the latest version to RunDir after it could not be stored. Otherwise the next process
-// would go back to the stored version, and act on it if no other replica is running.
+// keepUnsaved saves a temporary copy of the latest CIB in RunDir after a write to the CIB directory has failed.
+// Without the copy, a restarted daemon would load the older CIB from disk, and would keep using it if no other
+// replica is running.
 func (e *Engine) keepUnsaved() {
 	if e.cfg.RunDir == "" || e.isRestarting() {
 		return
@@ -313,7 +315,8 @@ func (e *Engine) copyToRunDir(root *etree.Element, mark replica.Mark) error {
 	return keep.AddMarked(disk.Marked{Root: root, Mark: disk.Mark(mark)})
 }
 
-// isRestarting reports whether a restart has been requested. The copy in RunDir then belongs to the next process.
+// isRestarting reports whether a restart of the daemon has been requested. If so, the temporary copy of the CIB in
+// RunDir must be left as it is, because the restarted daemon will load it.
 func (e *Engine) isRestarting() bool {
 	select {
 	case <-e.disk.restart:
@@ -323,7 +326,7 @@ func (e *Engine) isRestarting() bool {
 	}
 }
 
-// removeCopy removes the copy in RunDir when it is no longer needed.
+// removeCopy removes the temporary copy of the CIB from RunDir, unless a restart has been requested.
 func (e *Engine) removeCopy() {
 	if e.disk.rescued && !e.isRestarting() {
 		e.disk.rescued, e.disk.copied = false, nil
@@ -331,8 +334,9 @@ func (e *Engine) removeCopy() {
 	}
 }
 
-// finalizeCopy runs after the engine's goroutines have ended. Once the stack has stopped, the copy in RunDir must not
-// replace an empty CIB directory, because the node may join another cluster next.
+// finalizeCopy runs after the engine's goroutines have ended. If the whole cluster stack is stopping, it marks the
+// temporary copy of the CIB in RunDir, so that the next start ignores the copy if the CIB directory is empty. The
+// node may join another cluster next, and must not bring the old CIB with it.
 func (e *Engine) finalizeCopy() {
 	if e.disk.rescued && !e.isRestarting() && e.core.StackStopping() && os.WriteFile(e.needsStoredFile(), nil, 0o600) != nil {
 		e.removeCopy()
@@ -346,8 +350,9 @@ func isMountStale(dir string) bool {
 
 func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// needsStoredFile returns the path of a file that exists if the copy in RunDir only continues the document in
-// the CIB directory. An administrator who empties that directory while the daemon is stopped ends both.
+// needsStoredFile returns the path of a marker file. If the marker exists and the CIB directory is empty at startup,
+// the daemon deletes the temporary copy of the CIB in RunDir instead of loading it. An administrator can thus reset
+// the CIB by emptying the CIB directory while the daemon is stopped.
 func (e *Engine) needsStoredFile() string { return e.rescueDir() + "/needs-stored" }
 
 // recoverUnsaved looks in RunDir for a document that a previous run of the daemon could not store. It compares

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The replication record contains the names of the granted tickets. It is stored in an XML comment,
-// where "--" is not allowed. A ticket name with "--" must not make the record unreadable, or the
-// document would rank lower in a merge.
+// The stored replication metadata must remain readable if a ticket's name contains "--". The metadata lists the
+// granted tickets and is stored in an XML comment, where "--" is not allowed. Without its metadata, the document
+// would rank lower in a merge.
 func TestTicketNameDoesNotAffectStoredTerm(t *testing.T) {
 	for _, ticket := range []string{"site-a", "site--a", "site---a"} {
 		t.Run(ticket, func(t *testing.T) {

@@ -31,8 +31,9 @@ func openLoneNode(t *testing.T, dir, run string) *Engine {
 	return e
 }
 
-// stopWithUnsavedChange runs a daemon that cannot store the resource "unsaved" or one discarded document. It returns
-// the CIB directory, which works again, and the run directory as a kill of the daemon would have left it.
+// stopWithUnsavedChange runs a daemon and breaks its CIB directory. The daemon then fails to store a new resource
+// named "unsaved" and a discarded document. The function returns the repaired CIB directory and a copy of the run
+// directory. The copy is taken while the daemon runs, to simulate a kill.
 func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	t.Helper()
 	dir, run, killed := filepath.Join(t.TempDir(), "cib"), t.TempDir(), t.TempDir()
@@ -60,7 +61,8 @@ func stopWithUnsavedChange(t *testing.T) (dir, killed string) {
 	return dir, killed
 }
 
-// The other replicas may have stopped since they acknowledged the change, so nobody else can supply it.
+// A change that could not be written to disk must survive if the daemon is killed. The restarted daemon cannot count
+// on getting the change from the other replicas, because they may have stopped in the meantime.
 func TestChangeThatCannotBeStoredSurvivesKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)
@@ -79,7 +81,7 @@ func TestChangeThatCannotBeStoredSurvivesKill(t *testing.T) {
 	})
 }
 
-func TestEmptyingTheDirectoryEndsUnsavedChanges(t *testing.T) {
+func TestEmptyingCIBDirectoryDiscardsUnsavedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, run := stopWithUnsavedChange(t)
 		if got := text(t, openLoneNode(t, t.TempDir(), run)); strings.Contains(got, "<primitive") {
@@ -88,11 +90,13 @@ func TestEmptyingTheDirectoryEndsUnsavedChanges(t *testing.T) {
 	})
 }
 
-// The node may be about to join another cluster, and emptying a directory that is already empty leaves no trace.
-func TestStoppingTheStackEndsACopyThatWasNeverStored(t *testing.T) {
+// After the cluster stack has stopped, a daemon with an empty CIB directory must not load the temporary copy of the
+// CIB, because the node may be joining another cluster. This applies even if the directory had no CIB before the
+// stop, since the daemon cannot tell whether an administrator meant to reset it.
+func TestUnsavedCIBIsDiscardedAfterStackStopIfDirectoryIsEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := t.TempDir(), t.TempDir()
-		// A file in the place of the directory for discarded documents makes every save fail.
+		// Make every save fail, by creating a regular file where the daemon expects the directory "discarded".
 		if err := os.WriteFile(filepath.Join(dir, "discarded"), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +127,7 @@ func TestStoppingTheStackEndsACopyThatWasNeverStored(t *testing.T) {
 	})
 }
 
-func TestUnreadableDirectoryKeepsUnsavedChanges(t *testing.T) {
+func TestUnsavedChangesAreRecoveredIfCIBFileIsDamaged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, run := stopWithUnsavedChange(t)
 		dir := t.TempDir()
@@ -136,8 +140,9 @@ func TestUnreadableDirectoryKeepsUnsavedChanges(t *testing.T) {
 	})
 }
 
-// An outdated copy could later win against a directory that was damaged or restored.
-func TestOutdatedCopyIsRemoved(t *testing.T) {
+// The temporary copy of the CIB must be removed once the CIB directory is up to date. Otherwise the daemon could load
+// the outdated copy later, after the directory was damaged or restored from a backup.
+func TestTemporaryCopyIsRemovedOnceCIBIsStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, run := stopWithUnsavedChange(t)
 		leftover := t.TempDir()

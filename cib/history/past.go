@@ -88,8 +88,8 @@ func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Elemen
 	return root, err
 }
 
-// Around returns the configurations before and after the change that produced a version. It returns
-// [ErrUnknown] if the log has that change only in combination with others.
+// Around returns the configurations before and after the change that produced a version. It returns [ErrUnknown] if
+// the change is not in the log, or if it was combined with other changes into one log record.
 func Around(now *etree.Element, changes Changes, version cib.Version) (before, after *etree.Element, err error) {
 	combined := false
 	after, before, err = revertUntil(now, Edits(changes), func(ch disk.Change) bool {

@@ -200,7 +200,7 @@ func (m *merger) mergeRemoval(here, was *etree.Element) {
 	case here == nil:
 		return
 	case document.Equal(here, was):
-	case isContainer(was), was.Tag == "fencing-topology": // keep the levels that were added in the meantime
+	case isContainer(was), was.Tag == "fencing-topology": // keep the fencing levels that were added in the meantime
 		m.mergeElement(here, was, shallowCopy(was))
 		if len(here.Child) > 0 {
 			return

@@ -12,8 +12,8 @@
 // and any other change increments num_updates. cib-last-written and the update-* attributes record who last
 // changed the configuration.
 //
-// A refused request returns a [cib.Error] with Pacemaker's code and wording. The replicas remember these
-// errors and include their text in the digests that they compare. If two releases word an error
-// differently, including one that comes from the document, patch, schema, xpath or attrs package, their
-// replicas appear to differ and must synchronize.
+// A refused request returns a [cib.Error] with Pacemaker's code and wording. The text of these errors is part of the
+// replicated state: the replicas remember it and include it in the digests that they compare. If two releases word an
+// error differently, their replicas appear to have diverged and must synchronize. This also applies to errors from
+// the packages document, patch, schema, xpath and attrs.
 package operation

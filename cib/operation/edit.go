@@ -445,7 +445,8 @@ func (w *writer) patch() error {
 	}
 	_, _, _, hasTarget := patch.Target(w.data)
 	if !hasTarget && w.meta.KeepStatus && !w.meta.OlderRelease {
-		// A change to one attribute of the root replaces all the others too, with values that may be outdated.
+		// A patchset that changes one attribute of the root element overwrites all of them, possibly with outdated
+		// values. Restore the attributes that the cluster maintains.
 		w.keepAttrs(next, clusterAttrs...)
 		w.keepAttrs(next, "num_updates")
 	}

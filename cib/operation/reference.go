@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A referenceKey identifies an element that has an id-ref instead of an id among its siblings.
+// A referenceKey distinguishes a reference from its siblings. A reference is an element that has an id-ref attribute
+// instead of an id.
 type referenceKey struct{ tag, target, name string }
 
-// referenceKeyOf returns the key of a reference. The second result is false for any other element. An nvpair that has
-// its own name is identified by that name, so that a request can point it to another target.
+// referenceKeyOf returns the key of a reference (an element with an id-ref but no id). The second result is false if
+// e is not a reference. An nvpair that has a name is identified by the name instead of the id-ref, so that a request
+// can change its id-ref.
 func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 	target, refers := document.Lookup(e, "id-ref")
 	if _, hasID := document.Lookup(e, "id"); hasID || !refers {
@@ -25,20 +27,20 @@ func referenceKeyOf(e *etree.Element) (referenceKey, bool) {
 	return referenceKey{tag: e.Tag, target: target}, true
 }
 
-// matchesByReference reports whether an item of a request matches only an element with the same [referenceKey].
-// Otherwise an item without an id matches the first element with its tag.
+// matchesByReference reports whether an element from a request must be looked up in the document by its
+// [referenceKey]. If the result is false and the element has no id, it matches the first element with the same tag.
 func (w *writer) matchesByReference(item *etree.Element) bool {
 	_, ok := referenceKeyOf(item)
 	return ok && !w.meta.OlderRelease
 }
 
-// isOnlyChildOfItsKind reports whether the schema allows the parent only one child with the item's tag. The tag then
-// identifies that child, even if it is a reference.
+// isOnlyChildOfItsKind reports whether the schema allows at most one element with the item's tag below parent. In
+// that case the tag is enough to identify the element, and its id-ref need not match.
 func isOnlyChildOfItsKind(parent, item *etree.Element) bool {
 	return item.Tag == "operations" || item.Tag == "rule" && parent.Tag != "rule" && parent.Tag != "rsc_location"
 }
 
-// findChild returns the child of parent that an item of a request stands for, or nil.
+// findChild returns the child of parent that matches an element from a request, or nil.
 func (w *writer) findChild(parent, item *etree.Element) *etree.Element {
 	if !w.matchesByReference(item) || isOnlyChildOfItsKind(parent, item) {
 		return find(parent, item)
@@ -51,7 +53,8 @@ func (w *writer) findChild(parent, item *etree.Element) *etree.Element {
 	return nil
 }
 
-// withSameReference wraps a predicate, so that a reference in a request does not match an unrelated element.
+// withSameReference adds a condition to a predicate: if the element from the request is a reference (id-ref), it
+// matches only elements with the same [referenceKey].
 func (w *writer) withSameReference(fits func(e, in *etree.Element) bool) func(e, in *etree.Element) bool {
 	return func(e, in *etree.Element) bool {
 		return fits(e, in) && (!w.matchesByReference(in) || sameReference(e, in))

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestModifyTellsReferencesApart(t *testing.T) {
+func TestModifyDistinguishesElementsByIDRef(t *testing.T) {
 	const (
 		own   = `<nvpair id="own" name="port" value="1"/>`
 		a     = `<nvpair id-ref="a"/>`
@@ -31,7 +31,8 @@ func TestModifyTellsReferencesApart(t *testing.T) {
 		{have: own, data: a, want: own + a},
 		{have: alias + other, data: alias + other + a, want: alias + other + a},
 		{have: own + alias + a, data: own + alias + a + b + other, want: own + alias + a + b + other}, // uses the index
-		{have: a + b, data: a + b, want: b + b, older: true},                                          // replicas must agree
+		// same result as older releases
+		{have: a + b, data: a + b, want: b + b, older: true},
 	} {
 		root, err := document.Parse([]byte(`<cib validate-with="none"><configuration>` + set(tc.have) + `</configuration></cib>`))
 		if err != nil {

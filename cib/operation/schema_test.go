@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A saved or handwritten CIB may lack validate-with.
+// A write must add the validate-with attribute if the CIB lacks it, as a saved or handwritten CIB may.
 func TestWriteAddsValidateWithIfMissing(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")

@@ -43,7 +43,7 @@ func (w *writer) applyToXPath() error {
 	case cib.OpCreate:
 		add(w.draft.Edit(target), w.data)
 	case cib.OpModify:
-		into := target // the expression may select a reference that the request points to another target
+		into := target // the selected element's id-ref need not match, because the request may change it
 		if !withSameTag(w.data, sameIdentity)(target.End()) {
 			into = target.Search(withSameTag(w.data, w.withSameReference(sameIdentity)))
 		}

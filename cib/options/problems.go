@@ -167,8 +167,8 @@ func (f *problemFinder) checkPairs(place string, set *etree.Element, kinds ...Ki
 			continue
 		}
 		o := find(kinds, name)
-		// An invalid value of a cluster option may not be the value in effect. No fallback value replaces it in
-		// that case, so the message names none.
+		// The message for an invalid value normally names the fallback value that is used instead. Omit the fallback
+		// if this nvpair is not in effect anyway, for example because another set overrides it.
 		if o != nil && o.Kind == OfCluster && !o.Valid(v) && f.cluster.values[name] != v {
 			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is not a %s", name, v, o.describeValidValues())})
 		} else if p, bad := Check(place, name, v, kinds...); bad {

@@ -84,7 +84,7 @@ func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 	}
 }
 
-// No fence agent could run within a timeout of 0.
+// A stonith-timeout of 0 must be reported and replaced by the default, because every fence agent would time out.
 func TestFencingTimeoutOfZeroFallsBackToTheDefault(t *testing.T) {
 	c := Read(cibWithOptions(t, "stonith-timeout", "0"), noon)
 	if d := c.Duration("stonith-timeout"); d != time.Minute || len(c.Problems()) != 1 {

@@ -275,9 +275,9 @@ func childrenAlign(was, is []etree.Token) bool {
 	return true
 }
 
-// matchChildren pairs each wanted child with one of the current children, and returns the partners. It
-// records the deletion of each current child that is left without a partner. The common prefix and
-// suffix of the two lists are skipped.
+// matchChildren returns, for each child of the new element, the matching child of the old element, or nil if there is
+// none. It records a deletion for each old child that has no match. The common prefix and suffix of the two lists are
+// skipped.
 func (m *diffBuilder) matchChildren(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
 	free := map[childKey][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])

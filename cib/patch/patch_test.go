@@ -50,7 +50,8 @@ func TestApplyProducesExpectedDocuments(t *testing.T) {
 	})
 }
 
-// Each change scans all siblings, so rewriting a list of 30,000 elements one change at a time would take a minute.
+// If many children of an element change, the patchset must delete and recreate the whole element. Each separate
+// change scans all siblings, so changing 30,000 children one by one would take a minute.
 func TestElementWithManyChangedChildrenIsRecreated(t *testing.T) {
 	list := func(from, to, step int) *etree.Element {
 		root := document.New("cib")

@@ -19,7 +19,8 @@ type Precedence struct {
 	sets   []*etree.Element // each reference is replaced by its target
 }
 
-// PrecedenceOf ranks the sets with the given tag that apply to owner, which is an element of the CIB root or nil.
+// PrecedenceOf returns the attribute sets of the element owner that have the given tag, in order of precedence. The
+// argument root is the CIB that contains the owner. The owner may be nil.
 func PrecedenceOf(root, owner *etree.Element, tag string) Precedence {
 	p := Precedence{config: document.Child(root, "configuration")}
 	var template *etree.Element
@@ -50,14 +51,14 @@ func (p Precedence) resolve(e *etree.Element) *etree.Element {
 
 func hasRule(set *etree.Element) bool { return document.Child(set, "rule") != nil }
 
-// Unconditional returns the precedence of the sets that have no rule.
+// Unconditional returns a copy of p that contains only the sets without a rule.
 func (p Precedence) Unconditional() Precedence {
 	p.sets = slices.DeleteFunc(slices.Clone(p.sets), hasRule)
 	return p
 }
 
-// Source returns the set and the nvpair that decide the value of a name if all rules hold, or nil if no set has the
-// name. If the set refers to an nvpair, the result is the target.
+// Source returns the nvpair that supplies the effective value of the named attribute, together with its set. It
+// assumes that all rules are true, and follows an nvpair's id-ref. Both results are nil if no set has the attribute.
 func (p Precedence) Source(name string) (set, pair *etree.Element) {
 	for _, set := range p.sets {
 		for nv := range document.Children(set, "nvpair") {
@@ -69,15 +70,17 @@ func (p Precedence) Source(name string) (set, pair *etree.Element) {
 	return nil, nil
 }
 
-// Prevails reports whether a new nvpair at the end of an existing set would decide the value of a name.
+// Prevails reports whether a new nvpair with the given name would take effect if it were appended to set. The result
+// is false if an existing nvpair would override it.
 func (p Precedence) Prevails(set *etree.Element, name string) bool {
 	source, _ := p.Source(name)
 	at := slices.Index(p.sets, set)
 	return source == nil || at >= 0 && at < slices.Index(p.sets, source)
 }
 
-// NewSet returns an empty set that prevails for a name once the caller has added it after the owner's other sets.
-// The attrs are the alternating names and values of the set's XML attributes.
+// NewSet returns an empty attribute set whose score is high enough to override the current value of the named
+// attribute. The caller must add the set after the owner's other sets. The attrs are the alternating names and values
+// of the set's XML attributes.
 func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	set := document.New(tag, attrs...)
 	if source, _ := p.Source(name); source != nil && blockScore(source) > 0 {
@@ -86,8 +89,9 @@ func (p Precedence) NewSet(tag, name string, attrs ...string) *etree.Element {
 	return set
 }
 
-// Overridden returns a warning if giving a name this value in the unconditional set with the given ID has no effect,
-// or has none while a rule holds. Otherwise it returns "".
+// Overridden checks whether a name-value pair in the set setID would be overridden by a different value in another
+// set, either always or while that other set's rule is true. If so, it returns a warning. It returns "" if not, or if
+// the set setID has a rule itself.
 func (p Precedence) Overridden(setID, name, value string) string {
 	source, pair := p.Source(name)
 	at := slices.IndexFunc(p.sets, func(set *etree.Element) bool { return document.ID(set) == setID })

@@ -106,9 +106,9 @@ var (
 	}
 )
 
-// hasObsoleteMeta210 reports whether a resource has an obsolete meta-attribute that the
-// upgrade must translate. Schema 3.0 accepts some of these attributes but ignores them,
-// which would change when the cluster moves the resource.
+// hasObsoleteMeta210 reports whether a resource has an obsolete meta-attribute that the upgrade must translate.
+// Schema 3.0 accepts some of these attributes, but they no longer have any effect. Without the translation, the
+// cluster would move the resource under different conditions than before.
 func hasObsoleteMeta210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {

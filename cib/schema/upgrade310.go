@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies field marks the elements that the upgrade added, including those that replace id-ref
-	// references. At the end of the upgrade, each marked element that shares its ID with another element is
-	// turned into a reference to it.
+	// The copies field marks the elements that the upgrade added, including the copies that replace id-ref
+	// references. If a marked element has the same ID as another element at the end of the upgrade, it is replaced by
+	// an id-ref to that element.
 	copies  map[*etree.Element]bool
 	changed bool
 }

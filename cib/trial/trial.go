@@ -41,8 +41,8 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// The digest in the seal (see the package comment) excludes the nvpair that marks a temporary change, so that
-	// older releases accept the record.
+	// nameTemporary is the nvpair that marks a change as temporary. It is left out of the rollback record's digest,
+	// so that older releases compute the same digest and accept the record.
 	nameTemporary = "unconfirmed-temporary"
 	// The rollback data may contain old passwords. The name of its nvpair therefore starts
 	// with "passw", which makes tools mask the value.
@@ -100,9 +100,9 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	return next, nil
 }
 
-// BeginTemporary is like [Begin], but for a change that the client means to revert itself, such as the stop in a
-// restart. The administrator has not asked for an automatic rollback, so the rollback must not overwrite a later
-// change. See [IsOvertaken].
+// BeginTemporary is like [Begin], but for a temporary change that the client intends to revert, such as stopping a
+// resource in order to restart it. The automatic rollback is only a safety net that the administrator did not ask
+// for, so it must not overwrite a later change. See [IsOvertaken].
 func BeginTemporary(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	next, err := Begin(before, after, now, span)
 	if err == nil {
@@ -188,13 +188,13 @@ func IsOvertaken(root *etree.Element) bool {
 	return err != nil || len(lost) > 0
 }
 
-// guardedPatchset returns a patchset that turns the first document into the second. The CIB refuses it
-// after any other change of the configuration, because it could overwrite that change. The caller must
-// then compute it again.
+// guardedPatchset returns a patchset that turns the first document into the second. The CIB refuses the patchset if
+// the configuration has changed in the meantime, so that no concurrent change is overwritten. The caller must then
+// compute a new patchset.
 //
-// The CIB does not check for such changes while an older release is in the cluster. The patchset's first step
-// therefore moves the seal (see the package comment) to its current position. That step changes nothing, but fails
-// once this commit has been confirmed or rolled back.
+// The CIB skips that check while an older release is in the cluster. As a fallback, the patchset starts with a no-op:
+// it moves the ACL role that authenticates the rollback record (the seal) to the position where it already is. That
+// step fails if the commit has already been confirmed or rolled back, because the role is then gone.
 func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))

@@ -126,7 +126,7 @@ func TestOnlyAllowedFunctionsAreAccepted(t *testing.T) {
 	}
 }
 
-// The cost of an expression includes the length of the text that it processes, not just the nodes that it visits.
+// An expression must be stopped if its functions process too much text, even if it visits only a few nodes.
 func TestExpensiveStringFunctionsAreStopped(t *testing.T) {
 	root := parse(t, sample)
 	document.Set(root, "long", strings.Repeat("long ", 200_000))
