@@ -67,7 +67,8 @@ func TestEditedValueTakesEffect(t *testing.T) {
 	}
 }
 
-// The scheduler lets a resource's own monitor override all monitors of its template.
+// When the user adds a monitor to a resource, the monitor that the resource inherits from its template must stay in
+// effect. This is not automatic, because the scheduler ignores a template's monitors once the resource has its own.
 func TestAddedMonitorKeepsTheMonitorOfTheTemplate(t *testing.T) {
 	web := editWeb(t, `<template id="base" class="ocf" provider="pacemaker" type="Dummy">`+
 		`<operations><op id="base-monitor" name="monitor" interval="10s"/></operations></template>`+

@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/console/plan"
 )
 
-// The console dies after it has stopped a resource, so the controllers end that change at its deadline. The temporary
-// stop of a restart must give way to a later change. A change that the user had to confirm is rolled back regardless.
+// The console stops a resource and then dies, so the controllers must deal with the unconfirmed change at its
+// deadline. If the stop was part of a restart, they must roll it back only if that overwrites no later change. If the
+// stop was waiting for the user's confirmation, they must roll it back in any case.
 func TestAbandonedRestartKeepsLaterChanges(t *testing.T) {
 	const stop = `<nvpair id="role" value="Stopped"/>`
 	for name, tc := range map[string]struct {

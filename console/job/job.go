@@ -22,10 +22,9 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. It is also the timeout after which
-	// the cluster rolls back the temporary change of a move or restart, even if the console's node
-	// has died. That rollback is set up only if the user has unrestricted access and no other
-	// commit awaits confirmation.
+	// stepTimeout is how long the console waits for one step. After the same time, the cluster automatically rolls
+	// back any temporary change that was made to move or restart a resource, even if the console's node has died.
+	// That rollback is set up only if the user has unrestricted access and no other commit awaits confirmation.
 	stepTimeout = 30 * time.Minute
 	// gracePeriod is how long to wait for a planned action once the cluster is idle. If the
 	// action has not happened by then, it counts as failed.

@@ -35,8 +35,9 @@ func (s *memoryStore) Do(_ context.Context, req cib.Request) (cib.Result, error)
 	return out.Result, err
 }
 
-// A move adds a temporary constraint with an automatic rollback. Another client then makes a change that conflicts
-// with the end of the move. The job must not leave the rollback pending, because it would overwrite that change later.
+// If a resource move cannot remove its temporary constraint because another client has made a conflicting change, the
+// job must not leave the constraint's automatic rollback pending. The rollback would later overwrite the other
+// client's change.
 func TestConflictingRevertLeavesNoRollbackPending(t *testing.T) {
 	const sticky = `<primitive id="db"><meta_attributes id="m"><nvpair id="s" name="resource-stickiness" value="7"/></meta_attributes></primitive>`
 	for name, tc := range map[string]struct{ other, wantNode string }{

@@ -183,9 +183,10 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 	return err
 }
 
-// endTrial ends the automatic rollback of a temporary change that the job cannot revert as planned. If the rollback
-// stayed pending, it would later overwrite the other client's change. The temporary change is rolled back now if that
-// loses nothing, and is kept otherwise.
+// endTrial is called when the job cannot revert a temporary change as planned, because another client has made a
+// conflicting change. It rolls the temporary change back now if no later change would be lost, and otherwise makes it
+// permanent. Either way, the automatic rollback is no longer pending, so it cannot overwrite the other client's
+// change later.
 func endTrial(ctx context.Context, store cib.Store, root *etree.Element) error {
 	diff, lost, err := trial.TakeBack(root)
 	if err != nil || len(lost) > 0 {

@@ -88,8 +88,8 @@ func (m *Moment) add(c sched.Change, of *Service, text string) {
 	}
 }
 
-// Outcome returns a mark that shows whether the decisions of this scheduler run were executed. It
-// finds that out by comparing the decisions with a later state of the cluster.
+// Outcome returns a status indicator that shows whether the decisions of this scheduler run were executed. It
+// compares the decisions with a later state of the cluster.
 func (m *Moment) Outcome(later *Picture) Mark {
 	var missed []string
 	end := m.At

@@ -35,7 +35,7 @@ type attempt struct {
 // A loginLimiter limits the rate of password guesses. It counts them per address, so an attacker
 // cannot lock out a user who logs in from another address.
 //
-// Its memory use is bounded. It forgets each attempt after failureWindow, and only a limited number
+// The limiter's memory use is bounded, because it forgets each attempt after failureWindow, and only a limited number
 // of passwords can be checked in that time.
 type loginLimiter struct {
 	mu      sync.Mutex

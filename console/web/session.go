@@ -105,8 +105,8 @@ func (c *call) setCookie(v string, maxAge int) {
 	})
 }
 
-// createSession creates a login session and returns its action key, the secret that allows changes.
-// The caller must not close b afterward.
+// createSession creates a login session and returns its action key, the secret that allows changes. It takes
+// ownership of the backend b, so the caller must not close it.
 func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
 	a := c.accounts[b.Identity]
@@ -130,7 +130,7 @@ func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	// At the session limit, evict a session of the account that has the most. Choose its least
+	// If the session limit is reached, find the account with the most sessions and running tasks, and end its least
 	// recently used session.
 	if len(c.sessions) >= maxSessions {
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
@@ -182,9 +182,8 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// startBackgroundTask starts a task in two stages. It first calls the start function directly, and
-// then runs the function that this call returns in the background. The task continues after a
-// logout, so that a resource move can still remove its temporary constraint.
+// startBackgroundTask calls start synchronously, and then runs the function that start returned in a goroutine. The
+// task continues after a logout, so that a resource move can still remove its temporary constraint.
 func (c *call) startBackgroundTask(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Attr is the attribute of an lrm element that holds the list.
+// Attr is the attribute of an lrm element that holds the node's list of active resources.
 const Attr = "was_active"
 
 // An Entry describes an active resource. It has enough detail to stop the resource even after the

@@ -47,8 +47,8 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 	}
 }
 
-// According to systemd.special(7), ordering after network-online.target has an effect
-// only if some unit also wants that target.
+// A unit with After=network-online.target must also list that target in Wants. According to systemd.special(7), the
+// ordering has no effect unless some unit pulls the target in.
 func TestUnitsOrderedAfterNetworkOnlineAlsoWantIt(t *testing.T) {
 	waiting := 0
 	for name, u := range parseUnits(t) {
@@ -64,8 +64,8 @@ func TestUnitsOrderedAfterNetworkOnlineAlsoWantIt(t *testing.T) {
 	}
 }
 
-// According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
-// cannot be restarted while any of its processes remain.
+// A unit with SendSIGKILL=no must also set KillMode=process. With the default kill mode, systemd would not restart
+// the unit while any of its processes remain (see systemd.kill(5)).
 func TestKillModeNeverPreventsRestartOfUnit(t *testing.T) {
 	for name, u := range parseUnits(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {

@@ -18,8 +18,8 @@ import (
 // counting while the machine is suspended. After a resume, the Now method catches up
 // within offsetInterval.
 //
-// This clock's timers do not advance while the machine is suspended, so they fire late after a
-// resume. Now does include the suspended time, so callers can detect the delay.
+// This clock's timers do not advance while the machine is suspended, so they fire late after a resume. Callers can
+// detect the delay, because the result of the Now method includes the suspended time.
 func Boottime() Clock {
 	b := &boottime{start: time.Now(), alarms: sync.OnceValue(func() *alarms {
 		a, _ := newAlarms() // on error, fall back to Go's timers

@@ -117,7 +117,8 @@ func TestStoppingSendsStatusToSystemd(t *testing.T) {
 	}
 }
 
-// A firstLine is a log writer that passes on its first line. It must have a capacity of one.
+// A firstLine is a channel that acts as a log writer, so that a test can receive the first line logged. The channel
+// must have a capacity of one.
 type firstLine chan string
 
 func (c firstLine) Write(p []byte) (int, error) {

@@ -383,9 +383,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Record the time again after the write. The write can wake a high-priority reader that
-		// preempts this thread. If that delay counted as a gap between messages, a burst would not
-		// be recognized.
+		// Measure the gap to the next message from the end of this write. The write can wake a high-priority reader
+		// that preempts this thread. If that delay counted as part of the gap, a burst of messages would look like
+		// isolated messages and would not be batched.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

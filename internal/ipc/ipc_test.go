@@ -182,7 +182,7 @@ func TestListenReplacesOnlyStaleSockets(t *testing.T) {
 	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "already listens") {
 		t.Errorf("listening on a socket that is in use returned %v", err)
 	}
-	// A daemon killed with SIGKILL leaves its socket behind.
+	// Close the listener but leave its socket file behind, as a daemon killed with SIGKILL does.
 	first.(*unlinkListener).Listener.Close()
 	if _, err := os.Lstat(path); err != nil {
 		t.Fatalf("the test needs a stale socket file: %v", err)

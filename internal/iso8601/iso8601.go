@@ -41,9 +41,9 @@ func (d Duration) Back() Duration {
 	return Duration{-d.Years, -d.Months, -d.Weeks, -d.Days, -d.Hours, -d.Minutes, -d.Seconds}
 }
 
-// AddTo returns t plus d. As in Pacemaker, adding years keeps the day's number within the year, so
-// 1 July becomes 30 June if only the resulting year is a leap year. If adding months yields a day
-// that does not exist, the last day of that month is used.
+// AddTo returns t plus d. As in Pacemaker, adding years keeps the day of the year rather than the date. For example,
+// 1 July 2023 plus one year is 30 June 2024, because 2024 is a leap year. If adding months yields a day that does not
+// exist, the last day of that month is used.
 func (d Duration) AddTo(t time.Time) time.Time {
 	t = addMonths(addYears(t, d.Years), d.Months)
 	t = t.AddDate(0, 0, d.Weeks*7+d.Days)

@@ -49,9 +49,9 @@ func Decode(b []byte, v any) (err error) {
 // decoder takes more memory than most messages.
 var decoders [bits.UintSize]sync.Pool
 
-// The handles array caches the codec's configurations, which are worth reusing because they
-// accumulate type information. Each configuration has an allocation limit that depends on the input
-// size, so there is one configuration for each power of two.
+// The handles array caches the codec's configurations, which are worth reusing because they accumulate type
+// information. A configuration includes an allocation limit that must suit the input size. Input sizes are therefore
+// rounded up to a power of two, and each size has its own configuration.
 var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
 
 // handleFor returns the handle for an input of the given size.

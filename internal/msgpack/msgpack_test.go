@@ -97,7 +97,7 @@ func TestAllocationIsProportionalToInput(t *testing.T) {
 	}
 }
 
-// Each input is a few bytes long but declares a huge length.
+// An input that is only a few bytes long but declares a huge length must be rejected without a large allocation.
 func TestHugeDeclaredLengthAllocatesLittleMemory(t *testing.T) {
 	inputs := map[string]string{
 		"bytes":      "\x81\xa4Data\xc6\xff\xff\xff\xff",
