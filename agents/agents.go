@@ -63,8 +63,9 @@ type Request struct {
 	// Started is called for each process that is launched for this request. It is called
 	// right after the launch, before the agent class waits for the process.
 	Started func(Process)
-	// If the Subreaper field is set, the agent runs as the child of a subreaper process. An agent class
-	// ignores this field if its agents cannot start any of the resource's processes.
+	// If the Subreaper field is set, the agent runs as the child of a subreaper process, which tracks the processes
+	// that the agent leaves behind. An agent class ignores this field if its agents never start the resource's
+	// processes themselves.
 	Subreaper *Subreaper
 }
 

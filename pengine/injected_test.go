@@ -147,8 +147,8 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	}
 }
 
-// A walk tracks which resources are active, and compareWithCIB checks that record against the CIB. The
-// check must fail if only one of the two shows a resource as active.
+// The tests keep their own model of which resources are active, and compareWithCIB checks that model against the CIB.
+// The check must fail if a resource is active in only one of the two.
 func TestMismatchBetweenModelAndCIBIsDetected(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +

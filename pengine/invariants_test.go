@@ -32,9 +32,9 @@ var invariants = []invariant{
 
 // lacksNodeState reports whether a node is a remote or guest node that has no node_state yet.
 //
-// Such nodes have no #uname attribute, so colocations cannot tell them apart. As in Pacemaker,
-// colocated resources can then end up on different nodes. A real cluster is not affected, because the
-// controller writes the node_state before it connects to a node.
+// Nodes without a node_state have no #uname attribute, so colocations cannot tell them apart. As in Pacemaker,
+// colocated resources can then end up on different nodes. A real cluster is not affected, because the controller
+// writes the node_state before it connects to a node.
 func (w *walk) lacksNodeState(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""

@@ -22,8 +22,8 @@ import (
 type orderedPair struct {
 	t    *testing.T
 	root *etree.Element
-	// These two roles define the ordering. Resource "b" may have its role (dependent) only while
-	// resource "a" has its role (needed) on some node.
+	// The dependent field is a role of resource "b", and the needed field is a role of resource "a". The ordering
+	// allows "b" to be in its role only while "a" is in the needed role on some node.
 	needed, dependent status.Role
 }
 

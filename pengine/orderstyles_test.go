@@ -85,7 +85,8 @@ func TestBlockedInstanceDoesNotRestartDependents(t *testing.T) {
 	}
 }
 
-// A parameter of an unmanaged member of a cloned group changes.
+// Changing a parameter of an unmanaged member of a cloned group must not keep restarting the resources that are
+// ordered after the clone.
 func TestUnmanagedGroupMemberDoesNotRestartDependents(t *testing.T) {
 	p := newOrderedPair(t, pairClone("a", pairGroup("ag", "a"))+pairPrimitive("b"), "start", "start", "")
 	p.settle()

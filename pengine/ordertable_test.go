@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// A resourceKind is one side of an order: a resource, and the action that the order names.
+// A resourceKind describes the "first" or "then" side of an ordering constraint. It consists of a resource and an
+// action.
 type resourceKind struct {
 	name, xml, action string
 	last              string // the ID of the last primitive
@@ -66,7 +67,7 @@ func (p *orderedPair) migrateHalfway() {
 	}
 }
 
-// took reports whether the walk has taken a step that matches a regular expression.
+// The took method reports whether any step of the simulated transition matches a regular expression.
 func (w *walk) took(pattern string) bool {
 	return slices.ContainsFunc(w.trace, regexp.MustCompile(pattern).MatchString)
 }
@@ -112,8 +113,8 @@ func TestOrderHoldsBetweenAllKindsOfResources(t *testing.T) {
 	}
 }
 
-// TestMigrationIsKeptIfThePrerequisiteStaysAvailable checks that orders do not turn migrations into
-// restarts without need.
+// An ordering constraint must not turn a live migration into a restart if the prerequisite resource stays available
+// throughout.
 func TestMigrationIsKeptIfThePrerequisiteStaysAvailable(t *testing.T) {
 	for _, a := range resourceKinds("a") {
 		for _, b := range resourceKinds("b") {

@@ -145,9 +145,8 @@ type waiter struct {
 	state      *os.ProcessState // guarded by mu until the exited channel is closed
 }
 
-// wait waits for the process to exit and reaps it. If the process died from a signal, the rest of its group
-// is killed first. Otherwise a surviving child could start the service after the cluster has stopped the
-// resource.
+// wait waits for the process to exit and reaps it. If a signal killed the process, wait first kills the rest of its
+// process group. This keeps a surviving child from starting the service after the cluster has stopped the resource.
 func (w *waiter) wait() {
 	defer close(w.exited)
 	awaitExit(w.p.Pid)

@@ -382,8 +382,8 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// If a child of a killed start action survived, it could start the service after the cluster has stopped
-// the resource.
+// When a signal kills an agent, its children must be killed too. A surviving child of a start action could start the
+// service after the cluster has stopped the resource.
 func TestFatalSignalKillsTheProcessGroup(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("sleep 30 & echo $!; kill -TERM $$"))
 	child, err := strconv.Atoi(strings.TrimSpace(string(o.Stdout)))

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// The program timeout(1) runs its command in a new process group.
+// Killing a leftover agent must also kill its commands in other process groups. The test uses timeout(1), which runs
+// its command in a new process group.
 func TestAllProcessGroupsOfLeftoverSessionAreKilled(t *testing.T) {
 	agent := osexec.CommandContext(t.Context(), "sh", "-c", `timeout 100 sh -c 'echo $$; exec sleep 100'; :`)
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -40,7 +41,7 @@ func TestAllProcessGroupsOfLeftoverSessionAreKilled(t *testing.T) {
 	}()
 	KillLeftOver(agents.Process{PID: agent.Process.Pid, Start: StartTime(agent.Process.Pid)})
 	n := -1
-	for n < 0 { // The call fails if it is interrupted.
+	for n < 0 { // Retry if a signal interrupts the poll.
 		n, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 10_000)
 	}
 	if n == 0 {

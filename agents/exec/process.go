@@ -176,9 +176,8 @@ func Errno(err error) (syscall.Errno, bool) {
 // awaitExit waits for a child to exit. It waits on a pidfd through the runtime's network
 // poller. This needs Linux 5.10.
 //
-// A blocking system call would keep Go's background monitor thread (sysmon) busy. When
-// measured, that thread took a quarter of the CPU time that the executor spent on a
-// monitor operation.
+// The network poller is used because waiting in a blocking system call keeps Go's background thread (sysmon) busy. In
+// measurements, sysmon took a quarter of the CPU time that the executor spent on a monitor operation.
 func awaitExit(pid int) {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {

@@ -128,7 +128,7 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 		_, _ = p.Wait()
 	}()
 	if s.process.Start == 0 {
-		_ = ours.Close() // This makes the subreaper exit.
+		_ = ours.Close() // Closing the connection makes the subreaper exit.
 		return nil, errSubreaperLost
 	}
 	return s, nil

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// A wireCommand is a [Command] as it is sent to a subreaper. Strings are sent as bytes, because
-// JSON would alter a string that is not valid UTF-8. Package gob would not, but its initialization
-// slows down every tool that links this package.
+// A wireCommand is the JSON form of a [Command] that is sent to a subreaper. It stores strings as bytes, because JSON
+// would alter a string that is not valid UTF-8. Package gob would preserve those strings, but importing it would slow
+// the startup of every tool that links this package.
 type wireCommand struct {
 	Path, Dir, Stdin []byte
 	Args, Env        [][]byte

@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// canServe is set if another instance of this program would act as a subreaper.
+// canServe is set once the program has called [ServeSubreaper]. That call shows that the executable can be started as
+// a subreaper.
 var canServe atomic.Bool
 
 // ServeSubreaper runs the subreaper and exits if this process was started as a subreaper. Otherwise it
@@ -40,7 +41,7 @@ func subreaperMain() int {
 	if unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != nil {
 		return 1
 	}
-	_ = os.WriteFile("/proc/self/comm", []byte(subreaperName), 0) // Otherwise ps shows "exe".
+	_ = os.WriteFile("/proc/self/comm", []byte(subreaperName), 0) // Without a name, ps would show "exe".
 	syscall.CloseOnExec(callerFD)
 	conn := os.NewFile(callerFD, "caller")
 	s := &supervisor{
@@ -117,10 +118,10 @@ func (s *supervisor) run(ctx context.Context, c Command) Outcome {
 	}
 }
 
-// killProgram kills the program and returns the process groups that it killed. If the reason is a crash of
-// the caller, only the program's own session is killed. In that case the program has not timed out, so it
-// may have started a healthy service in another session. A later stop action can shut that service down
-// cleanly.
+// killProgram kills the program and returns the process groups that it killed. Normally it also kills the sessions
+// that the program created. It spares those sessions if the kill is due to a crash of the subreaper's caller. In that
+// case the program has not timed out, so one of them may hold a healthy service, which a later stop action can shut
+// down cleanly.
 func (s *supervisor) killProgram(leader int) []int {
 	select {
 	case <-s.callerGone:
@@ -130,9 +131,9 @@ func (s *supervisor) killProgram(leader int) []int {
 	}
 }
 
-// linger waits until all descendants have exited. Once killSignal arrives, it kills this process's children
-// repeatedly, because the children of each killed process are adopted in turn. The kills cannot hit a
-// reused PID, because only this goroutine reaps the children.
+// linger waits until all descendants of the subreaper have exited. After killSignal arrives, it kills the subreaper's
+// children in a loop. One round is not enough, because the subreaper adopts the children of each process that it
+// kills. A kill cannot hit a reused PID, because only this goroutine reaps children.
 func (s *supervisor) linger() {
 	var again <-chan time.Time
 	for pause := minBackoff; reapChildren(); {

@@ -230,8 +230,9 @@ func (c Call) SelectsTarget(o Options, i Info) bool {
 	return !isPlugin(c.Agent) && len(args) > 0 && !slices.ContainsFunc(args, c.hasFixed)
 }
 
-// FixedPlug returns the name of the parameter that makes the agent act on the same outlet or machine for every target,
-// or "" if there is none. It returns "" for cluster-glue plugins, whose "port" is usually a network port.
+// FixedPlug checks whether the device's configuration hard-codes the outlet or machine to fence, as in plug=3. It
+// returns the name of that parameter, or "" if there is none. It always returns "" for cluster-glue plugins, whose
+// "port" parameter is usually a network port.
 func (c Call) FixedPlug(o Options) string {
 	args := o.targetArguments(Info{Undescribed: true})
 	if at := slices.IndexFunc(args, c.hasFixed); at >= 0 && !isPlugin(c.Agent) {

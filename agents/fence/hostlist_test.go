@@ -5,9 +5,9 @@ package fence
 
 import "testing"
 
-// A device that is configured for certain nodes must never count as able to fence the others. An IPMI device answers
-// the status action for any target, so it would switch off its own machine and report success.
-func TestConfiguredHostsAlwaysRestrictADevice(t *testing.T) {
+// A device with a host list or host map must never be used to fence an unlisted node, even if the list is malformed.
+// An IPMI device accepts any target, so it would switch off its own machine and report that the target was fenced.
+func TestDeviceWithMalformedHostListCannotFenceUnlistedNodes(t *testing.T) {
 	ipmi := Info{Actions: []string{"status", "off", "reboot"}}
 	for _, params := range []map[string]string{
 		{"pcmk_host_list": "node1.cluster.invalid"},
@@ -23,7 +23,7 @@ func TestConfiguredHostsAlwaysRestrictADevice(t *testing.T) {
 	}
 }
 
-func TestConfiguredHostListKeepsNamesThatResembleAgentOutput(t *testing.T) {
+func TestConfiguredHostListIsNotFilteredLikeAgentOutput(t *testing.T) {
 	for _, name := range []string{"node1.cluster.invalid", "variable-1", "on"} {
 		o, _ := ParseOptions(map[string]string{"pcmk_host_list": name + " node2"})
 		if !o.InStatic(name) || !o.InStatic("node2") {

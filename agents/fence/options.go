@@ -40,8 +40,8 @@ type Options struct {
 	HostArgument string
 	HostMap      map[string]string // maps lower-case node names to ports
 	HostList     []string
-	// HostCheck is usually empty if pcmk_host_check is not set. It is [StaticList] if the host list or host map is set
-	// but names no node. See [Options.Check].
+	// HostCheck is the value of pcmk_host_check, or empty if that parameter is not set. As an exception, it defaults
+	// to [StaticList] if a host list or host map is set but contains no valid node. See [Options.Check].
 	HostCheck HostCheck
 	DelayMax  time.Duration
 	// ActionLimit is how many actions can run on the device at once, or -1 for no limit.
@@ -108,8 +108,8 @@ func (o *Options) parseTargets(params map[string]string, bad func(name string)) 
 	default:
 		bad("pcmk_host_check")
 	}
-	// If the host list or host map is set but names no valid node, the device may fence no node. Treating the
-	// device as unrestricted would be unsafe, because it might switch off the same machine for every target.
+	// If the host list or host map is set but contains no valid node, do not let the device fence any node. Treating
+	// the device as unrestricted would be unsafe, because it might switch off the same machine for every target.
 	if o.HostCheck == "" && len(o.HostList)+len(o.HostMap) == 0 && strings.TrimSpace(hostList+hostMap) != "" {
 		o.HostCheck = StaticList
 	}
@@ -153,7 +153,7 @@ func (o *Options) parseDelayBase(v string) bool {
 	if v == "" {
 		return true
 	}
-	// Look for pairs first, because a node name such as 1host would pass for a duration.
+	// Try the node:delay form first, because a node name such as "1host" could be misread as a duration.
 	m, ok := ParseHostMap(v)
 	if len(m) == 0 {
 		o.delayBase, ok = value.Duration(v)
@@ -183,7 +183,8 @@ func ParseHosts(s string) []string {
 	})
 }
 
-// splitHosts is like [ParseHosts] for a configured list, which has neither power states nor error messages.
+// splitHosts parses a configured list of node names. Unlike [ParseHosts], it does not filter out power states or
+// error messages, because those appear only in agent output.
 func splitHosts(s string) []string {
 	isSeparator := func(r rune) bool { return strings.ContainsRune(",; \t\n\r\v\f", r) }
 	seen := map[string]bool{}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/agents/fence"
 )
 
-func TestDelayOfANodeWhoseNameBeginsLikeADuration(t *testing.T) {
+func TestNodeNameInDelayListIsNotMistakenForDuration(t *testing.T) {
 	for _, node := range []string{"node1", "1host", "2nd", "1srv"} {
 		o, err := fence.ParseOptions(map[string]string{"pcmk_delay_base": node + ":5s"})
 		own, _ := o.Delay("reboot", node)
@@ -21,8 +21,9 @@ func TestDelayOfANodeWhoseNameBeginsLikeADuration(t *testing.T) {
 	}
 }
 
-// Only the last port of a node is switched, so a machine with two power supplies would keep running.
-func TestHostMapWithTwoPortsForANodeIsReported(t *testing.T) {
+// A host map with two conflicting entries for one node must be reported as invalid. Only the last entry is used, so a
+// machine with two power supplies would keep running after it was fenced.
+func TestConflictingHostMapEntriesAreAnError(t *testing.T) {
 	for hostMap, isValid := range map[string]bool{
 		"node1:1,2;node2:3": true, "node1:1;node1:1": true, "node1:1;node1:2": false, "node1:1;NODE1:2": false,
 	} {

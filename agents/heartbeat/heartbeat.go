@@ -115,8 +115,8 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 	})
 }
 
-// confirmsStopped reports whether the status action says that the resource is not running. Silence is not enough,
-// because a broken script prints nothing either.
+// confirmsStopped reports whether the status action says that the resource is not running. Empty output does not
+// count as a confirmation, because it may come from a broken script.
 func (s *script) confirmsStopped(ctx context.Context) bool {
 	r := s.call(ctx, "status")
 	return r.Exit == agents.NotRunning && len(bytes.TrimSpace(r.Stdout)) > 0

@@ -10,7 +10,7 @@ import (
 
 // One disk of three was replaced and formatted with other timeouts. The node must use the timeouts of the other two
 // disks, even if the replaced disk is the first to answer after a boot.
-func TestNodeStartsWithTheTimeoutsOfMostDisks(t *testing.T) {
+func TestNodeUsesTimeoutsFromMajorityOfDisks(t *testing.T) {
 	for _, odd := range []Timeouts{{2 * second, 0, second, 4 * second}, {8 * second, 0, second, 16 * second}} {
 		w := newSimCluster(1, 3)
 		n := w.nodes[1]

@@ -19,8 +19,8 @@ const (
 	// from its mailbox. The extra time lets the sender see that the pill stayed for the whole of
 	// msgwait.
 	senderGrace = 2 * time.Second
-	// maxHealthAge is how old the cluster's confirmation that a node is not being fenced can be
-	// when the Watcher receives it.
+	// The cluster confirms to the Watcher that its node is not being fenced. maxHealthAge is the maximum age of that
+	// confirmation when it arrives.
 	maxHealthAge = 4 * time.Second
 )
 
@@ -165,9 +165,9 @@ func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 
 // claimSlot returns a write that claims a slot on a disk where this node has none.
 //
-// The Watcher obeys every poison pill in the new slot, even before it has finished starting. The reason is that the
-// node may still be running resources from before it freed its old slot, and a peer can fence the node as soon as
-// the slot exists again. No slot is claimed during the startup delay, because the watchdog is not armed then.
+// As soon as the slot exists, a peer can use it to fence this node. The Watcher therefore obeys every poison pill in
+// the new slot, even during startup: the node may have freed an earlier slot and still be running resources from that
+// time. No slot is claimed during the startup delay, because the watchdog is not armed yet.
 func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	if !w.started && r.Ended < w.began+w.Delay() {
 		return nil, errDelayed
@@ -177,8 +177,9 @@ func (w *Watcher) claimSlot(d *diskState, r Reading) (*Write, error) {
 	return claim, cmp.Or(err, errClaiming)
 }
 
-// adoptTimeouts switches to the timeouts t if the Watcher has none yet, or if a majority of the disks have them. The
-// timeouts never change after the first feed, because other nodes may then rely on them.
+// adoptTimeouts makes the Watcher use the timeouts t, which were read from a disk. It does so if the Watcher has no
+// timeouts yet, or if a majority of the disks agree on t. Once the watchdog has been fed, the timeouts never change,
+// because other nodes may rely on them.
 func (w *Watcher) adoptTimeouts(t Timeouts) {
 	w.timeouts = cmp.Or(w.timeouts, t)
 	agreeing := 0
@@ -226,11 +227,12 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 	return nil, errStale
 }
 
-// The Order method returns the action that the node must take now. The argument healthy is true if
-// the cluster has just confirmed that the node is not being fenced. A healthy node normally keeps
-// running even if it loses its disks. But if msgwait is very short, it needs its disks like any
-// other node. With such a short msgwait, a peer could write a poison pill just after the confirmation
-// and report success before the watchdog fires.
+// The Order method returns the action that the node must take now. The argument healthy is true if the cluster has
+// just confirmed that the node is not being fenced. That confirmation normally lets the node keep running even if it
+// loses its disks.
+//
+// The cluster's confirmation of the node's health is ignored if msgwait is very short. A peer could otherwise write a
+// poison pill just after the confirmation, and declare the node fenced before its watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0

@@ -36,9 +36,9 @@ type Class struct {
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
-// WithState returns a copy of the class that records in dir which services are run by their init scripts. If such a
-// script disappears, the stop of its service then fails. Without the record, systemd would report a successful stop,
-// because it does not know the service's processes.
+// WithState returns a copy of the class that keeps state files in dir. The files record which services run under an
+// init script, so that a stop fails if the script has been removed. Without them, the stop would go to systemd, which
+// knows nothing of the service's processes and would report success.
 func (c *Class) WithState(dir string) *Class {
 	return &Class{lsb: c.lsb, systemd: c.systemd, state: dir}
 }
@@ -67,7 +67,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return res
 }
 
-// needsScript reports whether a service may still run under its init script, because no unit has taken it over.
+// needsScript reports whether a service can be stopped only by its init script. That is the case if the service is
+// recorded as running under the script and systemd does not report it as active.
 func (c *Class) needsScript(ctx context.Context, req agents.Request) bool {
 	if _, err := os.Stat(c.recordPath(req.Type)); err != nil {
 		return false
@@ -76,8 +77,8 @@ func (c *Class) needsScript(ctx context.Context, req agents.Request) bool {
 	return c.systemd.Run(ctx, req).Exit != agents.OK
 }
 
-// record notes whether a service may be running under its init script. Errors are ignored, because a full disk must not
-// make an action fail.
+// record creates a service's state file if the service may be running under its init script, and removes the file
+// otherwise. Errors are ignored, because a full disk must not make an action fail.
 func (c *Class) record(name string, byScript bool) {
 	switch path := c.recordPath(name); {
 	case path == "":

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A fakeManager has one service. Like systemd, it reports a successful stop if that service is not installed, unless
-// it stands for the init scripts.
+// A fakeManager simulates either systemd or the init scripts, and has one service. When it simulates systemd, a stop
+// succeeds even if the service is not installed.
 type fakeManager struct {
 	Manager
 	scripts, installed, active bool

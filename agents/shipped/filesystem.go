@@ -175,7 +175,8 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	if out, err := runCommand(ctx, "mount", f.mountArgs()...); err != nil {
 		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
 	}
-	// If the mount table cannot be read now, the next monitor records the disk in the resource's state file.
+	// Record the disk in the resource's state file. If the mount table cannot be read now, the next monitor will
+	// record the disk.
 	if list, err := readMounts(); err == nil {
 		c.claimDisk(f, list)
 	}

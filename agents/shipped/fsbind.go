@@ -14,10 +14,11 @@ import (
 // With shared mount propagation, a file system that is mounted below the source of a bind mount also
 // appears below the bind mount, as a copy. Unmounting that copy would unmount the original too.
 
-// ownSubmounts returns the submounts of a bind mount that are not copies propagated from elsewhere, in
-// unmount order. These submounts have copies of their own below the bind mount's source. They must be
-// unmounted with propagation enabled, or those copies would keep the disks in use. The second result
-// reports whether the bind mount also has submounts that are copies.
+// ownSubmounts returns the file systems that were mounted directly under a bind mount, in unmount order. It omits the
+// submounts that the kernel propagated there from elsewhere, and hasCopies reports whether there are any of those.
+//
+// The kernel also propagates each returned mount to the bind mount's source directory. The caller must unmount the
+// returned mounts while propagation is still enabled, or their copies would keep the disks in use.
 func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	above := mountsAbove(list, bind)
 	for _, m := range above {
@@ -33,8 +34,8 @@ func ownSubmounts(list []mount, bind mount) (own []mount, hasCopies bool) {
 	return own, len(own) < len(above)
 }
 
-// isCopy reports whether m was propagated from another mount. That is assumed if an older mount has the
-// same content and is attached to the same directory of the same parent file system.
+// isCopy reports whether the kernel created m by mount propagation. It assumes so if m duplicates an older mount:
+// both expose the same files, and both are attached to the same directory of the same parent file system.
 func isCopy(list []mount, m mount) bool {
 	place := func(m mount) string {
 		parent := mountByID(list, m.parent)
@@ -47,9 +48,9 @@ func isCopy(list []mount, m mount) bool {
 
 // isolate makes a bind mount private, so that unmounting its submounts does not affect its source.
 //
-// As a side effect, those unmounts no longer propagate to other mount namespaces, such as those of systemd
-// services. The submounts would remain there and keep the bind mount from being unmounted. So isolate first
-// detaches them in every namespace to which the bind mount's own unmount will propagate.
+// Once a bind mount is private, unmounting its submounts no longer affects other mount namespaces, such as those of
+// systemd services. The submounts would remain in those namespaces and keep the bind mount busy. This function
+// therefore first detaches the submounts in every namespace that will receive the unmount of the bind mount itself.
 func (c *Call) isolate(bind mount) error {
 	for _, v := range otherMountViews() {
 		m, mounted := mountAt(v.mounts, bind.dir)

@@ -34,8 +34,9 @@ func (f filesystem) configuredDisk() *disk {
 	return nil
 }
 
-// claimPrefix returns the first lines of the claim file: the device number and the configured directory.
-// They invalidate the claim if the parameters change or if the device name comes to refer to another disk.
+// claimPrefix returns the first lines of the state file that records the resource's disk. The lines hold the device
+// number and the configured directory. If the parameters change, or the device name later refers to another disk, the
+// lines no longer match and the file is ignored.
 func (c *Call) claimPrefix(d *disk) string {
 	return d.device + "\n" + c.param("directory", "") + "\n"
 }
@@ -80,12 +81,14 @@ func (c *Call) dropClaim() {
 	}
 }
 
-// isClaimed reports whether m is a mount of the part of the disk that the resource has claimed.
+// isClaimed reports whether m mounts files that belong to the resource. Those are the files under the directory
+// d.root of the disk's file system.
 func (d *disk) isClaimed(m mount) bool {
 	return d.root != "" && d.isSourceOf(m) && isUnder(m.root, d.root)
 }
 
-// claimedMounts returns all mounts of the claimed part of the disk, with their submounts, in unmount order.
+// claimedMounts returns all mounts that expose the resource's files on the disk, along with their submounts, in
+// unmount order.
 func (d *disk) claimedMounts(list []mount) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {

@@ -24,9 +24,9 @@ type disk struct {
 	file   string // the device file, which may be gone
 	device string // major:minor of the file system in the mount table
 	root   string // the directory of the file system that the resource has claimed, or ""
-	// wasMounted is set if the resource has mounted the disk or recorded it in its state file. A busy device makes
-	// the stop fail only in that case. Otherwise something unrelated, such as a volume group, may be using the
-	// device.
+	// wasMounted is set if the resource has mounted the disk or recorded it in its state file. If wasMounted is
+	// false, a busy device does not make the stop fail, because something unrelated, such as a volume group, may be
+	// using the device.
 	wasMounted bool
 	// The refusing field lists the mount namespaces in which the last unmount attempt failed because the
 	// mount was locked. The stuck field lists those in which the last two attempts both failed for that
@@ -88,8 +88,9 @@ func (d *disk) release() (why string, err error) {
 			}
 		}
 	}
-	// A namespace counts as stuck only after two consecutive failures, because the kernel returns the same
-	// error for a mount that has just disappeared.
+	// Treat a namespace's mount as locked only after two consecutive unmount attempts have failed. One failure is
+	// ambiguous, because the kernel returns the same error for a locked mount and for a mount that has just
+	// disappeared.
 	d.stuck = slices.DeleteFunc(d.refusing, func(ns string) bool { return !slices.Contains(refusing, ns) })
 	d.refusing = refusing
 	if why == "" && d.wasMounted && errors.Is(d.tryExclusiveOpen(), unix.EBUSY) {

@@ -115,7 +115,8 @@ func TestFilesystemAgentIgnoresDiskMountedBySomeoneElse(t *testing.T) {
 	}
 }
 
-// A systemd service with PrivateTmp=yes has a mount namespace like this one.
+// A process in another mount namespace has memory-mapped a file on the disk. The stop must kill that process and
+// succeed. The process imitates a systemd service with PrivateTmp=yes.
 func TestFilesystemStopKillsServiceWithMemoryMappedFile(t *testing.T) {
 	if !inNamespace(t) {
 		return

@@ -90,8 +90,8 @@ func mountsUnder(list []mount, dir string) []mount {
 	return found
 }
 
-// mountsOn returns the mounts at dir and those on top of them, in unmount order. Other mounts below
-// dir are not included, because they are attached to a different file system.
+// mountsOn returns the mounts at dir and all of their submounts, in unmount order. A mount whose path merely lies
+// under dir is not included if it is attached to some other file system.
 func mountsOn(list []mount, dir string) []mount {
 	under := mountsUnder(list, dir)
 	found := map[int]bool{}
@@ -126,9 +126,9 @@ func mountsAbove(list []mount, m mount) []mount {
 	return found
 }
 
-// holdsDisk reports whether the mounted file system is on a disk. It checks the major number first, because
-// a disconnected disk no longer has a device file. Btrfs always has the major number 0, so the device file
-// is checked as well.
+// holdsDisk reports whether the mounted file system is on a disk. It returns true if the major device number is
+// nonzero, or if the source is a block device file. Both checks are needed, because a disconnected disk has no device
+// file, and Btrfs always has the major number 0.
 func (m mount) holdsDisk() bool { return !strings.HasPrefix(m.device, "0:") || m.isOnBlockDevice() }
 
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped

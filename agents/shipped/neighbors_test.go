@@ -53,8 +53,9 @@ func TestStopUnmountsFailedFilesystemBehindSymlink(t *testing.T) {
 	}
 }
 
-// If the configured path leads through a failed file system, it cannot be resolved. It could contain a
-// symbolic link to any mount point, so the agent cannot tell whether the resource is mounted.
+// The configured directory lies inside a failed file system, so its path cannot be resolved. Every action must fail.
+// The path could contain a symbolic link to any mount point, so the agent cannot tell whether the resource is
+// mounted.
 func TestFilesystemWithUnreadablePathIsNotReportedAsStopped(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -137,13 +138,13 @@ func isMounted(t *testing.T, dir string) bool {
 	return mounted
 }
 
-// Linux deletes the secondary addresses of a network together with the primary one, unless
-// promote_secondaries is set.
+// Stopping one IP address must not remove the other addresses in its subnet. Unless promote_secondaries is set, Linux
+// deletes a subnet's secondary addresses together with the primary one.
 func TestStoppingIPAddressKeepsOtherAddressesInSubnet(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for _, nic := range []string{"all", "eth0"} { // This is the kernel's default.
+	for _, nic := range []string{"all", "eth0"} { // Disable promote_secondaries, as the kernel does by default.
 		if err := os.WriteFile("/proc/sys/net/ipv4/conf/"+nic+"/promote_secondaries", []byte("0"), 0o644); err != nil {
 			t.Skipf("cannot change the network settings: %v", err)
 		}

@@ -145,7 +145,8 @@ func TestOldSchemaIsUpgradedBeforeScheduling(t *testing.T) {
 	}
 }
 
-// Administrators look in the log to find out why a node was fenced.
+// The reply must contain a warning that says why a node will be fenced, because administrators look for that reason
+// in the log.
 func TestFencingReasonIsReportedAsWarning(t *testing.T) {
 	const cib = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config/><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>

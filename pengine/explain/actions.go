@@ -91,9 +91,8 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction continues the search for a cause within one resource. It is called if an action
-// is required or unrunnable because of another action of the same resource (or of an ancestor). It
-// finds out why that other action is required or unrunnable.
+// explainViaOwnAction follows a chain of causes within one resource. An action can be required or unrunnable because
+// of a second action of the same resource or of an ancestor. This function finds the causes for that second action.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {

@@ -183,7 +183,7 @@ What would change that:
 	}
 }
 
-// A resource cannot start on a healthy node until a lost node has been fenced.
+// If a resource cannot start until a lost node has been fenced, the answer must name that fencing as its first cause.
 func TestExplanationMentionsPendingFencing(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
@@ -203,8 +203,9 @@ func TestExplanationMentionsPendingFencing(t *testing.T) {
 	}
 }
 
-// With quorum, the plan would restart "last". Its start would never run, however, because the recovery of "base" waits
-// for the group to stop, which the unmanaged member prevents.
+// The answer must not suggest a change whose transition would get stuck. Here, restoring quorum would schedule a
+// restart of the group member "last", but its start could never run. The start needs the resource "base" to recover,
+// that recovery needs the whole group to stop, and the group has an unmanaged member.
 func TestNoChangeIsSuggestedIfItsPlanCannotBeCompleted(t *testing.T) {
 	s := scenario{
 		rsc:       dummy("base", "") + `<group id="g">` + dummy("first", "is-managed=false") + dummy("last", "") + `</group>`,

@@ -138,8 +138,8 @@ func (x *search) tryCombinedEdits(edits []Edit) []Change {
 	return []Change{{Edits: list, Effect: effect}}
 }
 
-// tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports
-// whether the result meets the search's goal. A plan that cannot be completed for the subject does not.
+// tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports whether the result meets
+// the search's goal. It returns false if the new transition has actions for the queried resource that can never run.
 func (x *search) tryEdits(edits ...Edit) (Effect, bool) {
 	v := x.scheduleWithEdits(edits...)
 	if v == nil {

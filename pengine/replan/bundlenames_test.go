@@ -16,7 +16,7 @@ import (
 // The administrator re-enables a resource while it is still stopping, so its dependent must wait. This
 // must hold even if the resource's ID begins with the ID of an unrelated bundle, as "web-addr" does
 // with "web".
-func TestDependentWaitsForStopOfResourceNamedLikeBundle(t *testing.T) {
+func TestResourceWithBundleNamePrefixIsNotTreatedAsPartOfBundle(t *testing.T) {
 	for name, c := range map[string]struct{ config, id, active string }{
 		"control":   {"primitive addr", "addr", "addr"},
 		"primitive": {"primitive web-addr", "web-addr", "web-addr"},
