@@ -244,8 +244,8 @@ func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	}
 }
 
-// The transition does not wait for the first run of a delayed monitor, which may be a day away.
-// Until that run, the monitor's history entry stays pending.
+// A monitor with a start delay must not be scheduled again during that delay, even though its history entry stays
+// pending. The transition does not wait for the monitor's first run, which may be a day away.
 func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 	late := strings.Replace(dummy("a"), `interval="10s"`, `interval="10s" start-delay="1h"`, 1)
 	d := &simulatedDC{t: t, root: smallCluster(t, late, "")}

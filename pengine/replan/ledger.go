@@ -195,9 +195,12 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// hideArrival hides the other trace of a running migrate_to: its target lists the resource as possibly active. The
-// scheduler would otherwise probe the target first, and the new plan could not continue the migration. A plan that
-// abandons the migration waits for its result, and the next plan sees the list again.
+// hideArrival helps to hide a running migrate_to from the scheduler. It removes the resource from the target node's
+// list of possibly active resources. Otherwise the scheduler would probe the target first, and the new plan could not
+// continue the migration.
+//
+// Hiding the list entry is safe even if the new plan abandons the migration. That plan waits for the result of the
+// migrate_to, and the plan after it sees the complete list.
 func (a *trackedAction) hideArrival(cib *etree.Element) {
 	if a.src.Operation != "migrate_to" {
 		return

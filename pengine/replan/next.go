@@ -23,9 +23,9 @@ type Plan struct {
 	Running []Moved
 	// The Ledger field tracks the actions of this plan's graph while they execute.
 	Ledger *Ledger
-	// The Again field is true if the DC must rerun the scheduler at once. That happens if an action's
-	// result contradicts the new graph, which is possible if the result arrived after [Ledger.Show].
-	// The affected actions are then omitted from this plan.
+	// The Again field is true if the DC must rerun the scheduler at once. That happens if an action's result arrived
+	// too late for the scheduler's input (see [Ledger.Show]) and contradicts the new graph. The affected actions are
+	// omitted from this plan.
 	Again bool
 	// The Held field lists the sets of related resources that get no new actions until their running
 	// actions finish. Each set is represented by the name of one member.
@@ -174,8 +174,8 @@ func (n *planner) isAlreadyRunning(a *graph.Action) bool {
 	return n.counterparts[a.ID] != nil && n.isAdopted(n.counterparts[a.ID])
 }
 
-// isCarriedOver reports whether an unfinished action of the previous transition has to be copied into
-// the plan. That can be necessary only if the new graph does not take the action over.
+// isCarriedOver reports whether an unfinished action of the previous transition has to be copied into the plan. It
+// returns false if the new graph already takes the action over.
 func (n *planner) isCarriedOver(a *trackedAction) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.remaining[a.syn] || a.state >= Done || n.isAdopted(a):

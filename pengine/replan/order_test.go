@@ -149,10 +149,9 @@ ran n2 db start`)
 	}
 }
 
-// A resource has failed, and a stop has recovered it. The ledger then shows the following start as
-// pending, which overwrites the stop in the history. Even without that stop entry, the scheduler must
-// treat the failure as recovered.
-func TestRunningStartDoesNotReviveRecoveredFailure(t *testing.T) {
+// A failed resource has been stopped and is now starting again. A new plan must not stop it a second time, even
+// though the pending start has overwritten the stop in the operation history.
+func TestReplanDuringRecoveryDoesNotStopResourceAgain(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false
 node n1

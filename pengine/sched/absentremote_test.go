@@ -5,7 +5,7 @@ package sched_test
 
 import "testing"
 
-func TestAttemptToConnectDoesNotDisplaceOtherResources(t *testing.T) {
+func TestRemoteConnectionAttemptDoesNotCountAsNodeLoad(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p
 location fence f n2 100
@@ -16,7 +16,8 @@ ran n2 p monitor rc=7 target=7
 xml nodes <node id="far" uname="far" type="remote"/>
 `
 	const state = `xml status <node_state id="far" uname="far" remote_node="true" `
-	// Both nodes have one other resource, so p leaves n1 only if far counts too.
+	// Give both nodes the same load. Resource "p" then leaves n1 only if the connection resource "far" counts as
+	// additional load.
 	const second = "\nprimitive other ocf:pacemaker:remote\nlocation second other n1 100\nran n1 other start\nlocation ban2 p other -INFINITY"
 	t.Run("the remote node is down", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", config+state+`in_ccm="false" absent="true" node_fenced="1"/>`+second)
@@ -51,7 +52,8 @@ ran far p start
 	})
 }
 
-// The connection and the entry of the remote node were deleted, and the node that held the connection is lost.
+// A remote node has been deleted from the configuration, and the cluster node that hosted its connection is lost. The
+// remote node must be fenced before its resource starts elsewhere, but must not be fenced again afterward.
 func TestUnconfiguredRemoteNodeIsFencedOnlyOnce(t *testing.T) {
 	const config = `primitive p
 ran n1 far start type=remote

@@ -390,9 +390,9 @@ func (s *scheduler) updateRunnable(a *action) {
 // order makes the action "first" run before the action "then". It reports whether it added an ordering.
 // It adds none if, for example, the ordering already exists.
 //
-// Pacemaker drops a new ordering if an existing one between the same actions shares a flag with it. An
-// optional ordering can thus hide a mandatory one. This function allows that only for a CIB that comes
-// from Pacemaker.
+// Pacemaker drops a new ordering if it shares a flag with an existing ordering between the same two actions. An
+// optional ordering can thus hide a mandatory one. This function copies that behavior for a CIB that comes from
+// Pacemaker. In a Quorate cluster, it adds the mandatory ordering.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false

@@ -52,7 +52,7 @@ func TestMigrationWaitsForItsTargetGuestToRestart(t *testing.T) {
 	}
 }
 
-func TestCanceledMigrationStartsAfterItsTargetGuestHasRestarted(t *testing.T) {
+func TestStartAfterCanceledMigrationWaitsForGuestRestart(t *testing.T) {
 	const prerequisite = "primitive db\norder o-db db m\nlocation l-db db n1 INFINITY\nran n2 db start\nran g db monitor rc=7\n"
 	w := scheduleOnTwoNodes(t, "", migratableGuest+guestRestarts["in place"]+migrantPrefersGuest+prerequisite)
 	w.checkAbsent(t, "m_migrate")
@@ -71,7 +71,7 @@ func TestHalfMigratedResourceStopsBeforeItsTargetGuest(t *testing.T) {
 	}
 }
 
-func TestMigrationDoesNotBlockTheRecoveryOfItsTargetsConnection(t *testing.T) {
+func TestMigrationToRemoteNodeWaitsForConnectionRecovery(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote\nran n2 far monitor rc=7\nran n1 far start rc=1\n"+
 		"location l-far far n1 -INFINITY\n"+migrant+"location l-m m far 100\n")
 	w.checkOrder(t, "far_stop_0@n1", "far_start_0@n2")
@@ -91,8 +91,9 @@ func TestHalfMigratedResourceIsNotMultiplyActive(t *testing.T) {
 	}
 }
 
-// The connection has migrated from n1 to n2, and only its stop on n1 is left.
-func TestCleanupOfAConnectionDoesNotCancelAMigrationFromItsNode(t *testing.T) {
+// A remote connection has migrated from n1 to n2, and still needs its cleanup stop on n1. That stop must not affect
+// the resources on the remote node: one of them must still migrate away, and the other must keep running.
+func TestCleanupStopOfMigratedConnectionDoesNotAffectRemoteResources(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote meta.allow-migrate=true\nlocation l-far far n2 100\n"+
 		strings.Replace(runningRemote, `<lrm id="far"/>`, "", 1)+takenOver+remoteWork["migrate away"]+`
 primitive b

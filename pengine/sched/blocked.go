@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be
-// stopped, so the resources that must stop after it cannot be stopped either. Pacemaker enforces that
-// only for orderings between two primitives. In a Quorate cluster, the rule also covers groups, clones
-// and bundles, and resources on a node that is out of reach.
+// This file keeps the prerequisites of a blocked resource running. A blocked resource cannot be stopped, so the
+// resources that must stop after it cannot be stopped either. Pacemaker enforces that only for orderings between two
+// primitives. In a Quorate cluster, the rule also covers groups, clones and bundles, as well as resources that cannot
+// be stopped because their node is unreachable.
 
 // A heldRole names a primitive and a task (stop or demote) that must not run for it. The primitive thus
 // keeps its current role.
@@ -22,15 +22,15 @@ type heldRole struct {
 	task string
 }
 
-// roleHolds lists the stops and demotions that must not run. It maps each of them to the
-// impossible stop or demotion that is the reason.
+// roleHolds lists the stops and demotions that must not run. For each one, it records the cause, which is an
+// unrunnable stop or demotion.
 type roleHolds struct {
 	list   []heldRole
 	causes map[heldRole]*action
 }
 
-// add records that a primitive must not be stopped or demoted, as given by task. It does nothing if the
-// primitive does not have the role that the task would end, or will lose it through fencing anyway.
+// The add method records that a task (stop or demote) must not run for a primitive. It does nothing if the primitive
+// is already stopped or demoted, or if its node is about to be fenced anyway.
 func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	held := heldRole{r, task}
 	if cause == nil || h.causes[held] != nil || !r.hasLastingRole(task) {
@@ -40,9 +40,9 @@ func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	h.add(r, taskStop, cause)
 }
 
-// isAlreadyEnded reports whether the action is part of stopping a clone or bundle that has no active instance, or of
-// demoting one that has no promoted instance. Such an action is unrunnable only because there is nothing to do, so it
-// must not block other actions.
+// isAlreadyEnded reports whether the action stops a clone or bundle that is already stopped, or demotes one that has
+// no promoted instance. These actions are unrunnable only because there is nothing to do, so they must not block
+// other actions.
 func (a *action) isAlreadyEnded() bool {
 	if a.rsc == nil || a.rsc.Variant < status.Clone || !a.s.c.IsRunByQuorate() {
 		return false
@@ -52,7 +52,8 @@ func (a *action) isAlreadyEnded() bool {
 	case taskStop, taskStopped:
 		hasRole = func(p *rsc) bool { return len(p.ActiveOn) > 0 }
 	case taskDemote, taskDemoted:
-		// After a failed demotion, [scheduler.awaitStopsAfterFailedDemotions] makes the others wait for the stop.
+		// An instance whose demotion failed counts as promoted here only if it is also blocked. Otherwise it will be
+		// stopped, and [scheduler.awaitStopsAfterFailedDemotions] makes dependent actions wait for that stop.
 		hasRole = func(p *rsc) bool { return p.Role == status.RolePromoted || p.Is(status.DemoteFailed|status.Blocked) }
 	default:
 		return false
@@ -87,7 +88,7 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	// necessary.
 	for changed := true; changed; {
 		changed = false
-		for i := 0; i < len(h.list); i++ { // the list grows
+		for i := 0; i < len(h.list); i++ { // the loop body appends to the list
 			h.addPrerequisites(h.list[i], orders)
 		}
 		for _, held := range h.list {
@@ -100,12 +101,13 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	}
 }
 
-// rolesThatCannotEnd returns the roles of the primitives that are blocked or out of reach, or whose stop or demotion is
-// withheld.
+// rolesThatCannotEnd returns the stops and demotions that cannot run. There are three possible reasons: the primitive
+// is blocked, its node is unreachable, or an earlier scheduling round found the action to be unsafe.
 //
-// Primitives that are out of reach are omitted if the partition has to stop its resources for lack of quorum. Nearly
-// every clone then has such an instance, and its prerequisites would keep running while the other partition starts them.
-// A primitive is also omitted if it would keep a prerequisite from following the loss of a ticket.
+// A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions. The
+// first is a partition that must stop its resources for lack of quorum. Nearly every clone then has an unreachable
+// instance, so its prerequisites would keep running here while the other partition starts them. The second is a
+// prerequisite that must stop or be demoted because its ticket was lost.
 func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	h := &roleHolds{causes: map[heldRole]*action{}}
 	for _, top := range s.rscs {
@@ -131,8 +133,8 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 	return h
 }
 
-// isOutOfReach reports whether the action is a required stop or demotion on a cluster node that has not joined, or that
-// is lost and cannot be fenced yet.
+// isOutOfReach reports whether the action is a required stop or demotion on an unreachable cluster node. A node is
+// unreachable if it has not joined, or if it is lost and cannot be fenced yet.
 func (a *action) isOutOfReach() bool {
 	n := a.node
 	return endsRole(a.task) && a.flags&(optional|runnable|pseudo) == 0 && n != nil && !n.Remote &&
@@ -144,8 +146,8 @@ func (s *scheduler) stopsForLackOfQuorum() bool {
 	return !s.c.Quorate && policy != status.NoQuorumIgnore && policy != status.NoQuorumFreeze
 }
 
-// anyYieldsTicket reports whether one of the resources has to stop or be demoted while it lacks a ticket. Another site
-// may be about to take over its role.
+// anyYieldsTicket reports whether any of the resources lacks a ticket and must be stopped or demoted. That is urgent,
+// because another site may be about to start or promote the resource.
 func anyYieldsTicket(list []*rsc) bool {
 	isDue := func(a *action) bool { return !a.is(optional) }
 	return slices.ContainsFunc(list, func(r *rsc) bool {
@@ -197,9 +199,9 @@ func (h *roleHolds) addPrerequisites(held heldRole, orders map[heldRole][]heldRo
 	}
 }
 
-// instancesNeededBy returns the instances of the prerequisite r that must keep their role for the sake
-// of a dependent primitive. These are normally the instances on the dependent's host. The result is all
-// instances if the task would otherwise leave none in the role, or fewer than clone-min.
+// instancesNeededBy returns the instances of r that must not be stopped or demoted, because a dependent primitive
+// needs them. Normally these are just the instances on the dependent's host. However, all instances are returned if
+// the transition would otherwise leave too few in the needed role (none, or fewer than clone-min).
 func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	if r.Variant < status.Clone {
 		return []*rsc{r}
@@ -223,8 +225,8 @@ func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 	return local
 }
 
-// sharesHostWith reports whether two resources are active on a common node. A bundle's replica counts as the node
-// on which its container runs.
+// sharesHostWith reports whether two resources are active on a common node. A resource inside a bundle counts as
+// running on its container's host.
 func (r *rsc) sharesHostWith(other *rsc) bool {
 	host := func(n *node) *node {
 		if n.IsGuest() && n.Connection.InBundle() {
@@ -278,8 +280,9 @@ func (held heldRole) blockReplacements(cause *action) (changed bool) {
 	return changed
 }
 
-// blockSuccessors enforces orderings such as "stop A, then start B" for a stop or demotion that must not run. It reports
-// whether it has blocked any start or promotion. A prerequisite that was not going to lose its role blocks nothing.
+// blockSuccessors enforces orderings such as "stop A, then start B": if A's stop or demotion is blocked, it blocks
+// B's start or promotion too. It reports whether it has blocked anything. It does nothing if A is merely a
+// prerequisite of a blocked resource and was not scheduled to stop or be demoted.
 func (held heldRole) blockSuccessors(cause *action, orders map[heldRole][]heldRole) (changed bool) {
 	r := held.rsc
 	if r != cause.rsc && !slices.ContainsFunc(r.findTask(held.task, nil, false), func(a *action) bool { return !a.is(optional) }) {

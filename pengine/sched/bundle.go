@@ -140,7 +140,9 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 		switch holder := rep.remote.CurrentNode(); {
 		case host == nil || !host.Remote || s.of[host.Connection] == nil:
 		case holder != nil && isStranded(host) && s.runsUnattended(host):
-			// The host has no connection to follow, and the replica's own connection still works.
+			// The container's host is a remote node that has lost its connection, but the replica's own connection
+			// still works. Keep the replica's connection where it is, instead of colocating it with the host's
+			// connection.
 			rep.remote.adjustScore(holder, infinity, s.cause(CauseContainer, "", rep.container))
 		default:
 			s.newColocation(colocation{
@@ -267,9 +269,9 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	if primary.has(unassigned) {
 		return 0
 	}
-	// A mandatory colocation with the promoted role needs the host of a promoted replica. Pacemaker
-	// instead pairs a dependent clone or bundle with any replica, and ignores the colocation if that
-	// replica is not promoted.
+	// A mandatory colocation with a bundle's promoted role must place the dependent resource on the host of a
+	// promoted replica. Pacemaker instead pairs a dependent clone or bundle with any replica, and ignores the
+	// colocation if that replica is not promoted.
 	needsPromotedHost := col.score >= infinity && col.primaryRole == status.RolePromoted &&
 		col.dependentRole == status.RoleUnknown && dependent.has(unassigned) && b.s.c.IsRunByQuorate()
 	if col.dependent.Variant > status.Group && !needsPromotedHost {

@@ -24,9 +24,9 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	return flags
 }
 
-// isCompletedStart reports whether a is the pseudo action that signals that the primitive inside the
-// bundle has started. In Pacemaker, that action signals only that the containers have started. The
-// result is therefore always false for a CIB that comes from Pacemaker.
+// isCompletedStart reports whether the action is a bundle's "running" pseudo action and also covers the start of the
+// primitive inside the containers. In Pacemaker, "running" means only that the containers have started, so the result
+// is always false for a CIB that comes from Pacemaker.
 func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
 }
@@ -37,10 +37,9 @@ func (r *rsc) canStart() bool {
 	return slices.ContainsFunc(r.findTask(taskStart, nil, false), func(a *action) bool { return a.is(runnable) })
 }
 
-// restartsInReplicaFor reports whether the action "then" on node n is affected by a restart of the
-// primitive inside a bundle. The receiver must be the bundle's "running" action, and "then" must belong
-// to another resource. As with a clone, a restart counts if it involves all instances or the instance
-// on node n.
+// restartsInReplicaFor reports whether the primitive inside a bundle restarts in a way that affects a dependent
+// resource on node n. As with a clone, that is the case if all instances stop or if the instance on n restarts. The
+// receiver must be the bundle's "running" action, and the argument "then" is the dependent's action.
 func (a *action) restartsInReplicaFor(then *action, n *node) bool {
 	if a.rsc == nil || !a.rsc.isCompletedStart(a) || then.rsc == nil || then.rsc.Top(true) == a.rsc.Resource {
 		return false
@@ -55,9 +54,9 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockInstances(first, then, flags, rel)
 }
 
-// blockInstances passes a blocked start or promotion of a bundle on to the instances inside the bundle.
-// It applies if the bundle's action is ordered after an unrunnable action. An asymmetrical ordering
-// does not affect an instance that already has the role.
+// blockInstances handles a bundle whose start or promotion is ordered after an unrunnable action. It blocks the same
+// action for the instances inside the containers. If the ordering is asymmetrical, instances that are already started
+// or promoted are left alone.
 //
 // Pacemaker applies the ordering only to the containers. That is not enough, because containers are
 // never promoted and an asymmetrical ordering leaves them running.

@@ -66,7 +66,8 @@ func TestAsymmetricalOrderingBlocksBundlePromotion(t *testing.T) {
 	}
 }
 
-// The replica on n2 can never start, because drbd is not promoted there.
+// The bundle's replica on n2 can never start, because its prerequisite is not promoted there. This must not cause the
+// resources that depend on the bundle to restart in every transition.
 func TestBlockedReplicaDoesNotRestartDependents(t *testing.T) {
 	root := settledStack(t, dbBundle("podman.replicas=2 meta.interleave=true", "")+`clone lower meta.promotable=true
   primitive drbd

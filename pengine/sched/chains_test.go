@@ -61,7 +61,7 @@ func TestCloneMinHoldsWhileDependentCannotStop(t *testing.T) {
 	}
 }
 
-func TestInstanceAboveCloneMinStopsDespiteBlockedDependent(t *testing.T) {
+func TestBlockedDependentAllowsInstanceStopIfCloneMinIsStillMet(t *testing.T) {
 	root := settledStack(t, "node n3\nclone a meta.clone-min=2\n  primitive ap\n"+
 		"primitive b "+blocksOnFailedStop+"\nlocation l b n1 10\norder o a b")
 	banFrom(root, "a", "n2")
@@ -100,11 +100,12 @@ func TestBlockedRestartDoesNotRestartOtherDependentsForever(t *testing.T) {
 	}
 }
 
-// The start waits for a probe on a node that has not joined yet.
+// The scheduler must warn if a start is blocked because the resource cannot be probed on a node that has not joined
+// yet.
 func TestStartBlockedByPendingNodeCausesWarning(t *testing.T) {
 	for kind, a := range kindsOf("a", "meta.target-role=Stopped") {
 		if kind == "bundle" || kind == "cloned group" {
-			continue // their instances are running already, so the start does not wait
+			continue // these resources already have running instances, so the start does not wait for a probe
 		}
 		t.Run(kind, func(t *testing.T) {
 			root := settledStack(t, a)

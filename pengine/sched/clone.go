@@ -128,7 +128,8 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	}
 	if col.score >= infinity && col.dependentRole == status.RolePromoted && !dependent.has(unassigned) &&
 		c.s.c.IsRunByQuorate() {
-		return col.applyToPromotionPriority(dependent, primary) // Pacemaker promotes on any node
+		// Pacemaker ignores the colocation and may promote on any node
+		return col.applyToPromotionPriority(dependent, primary)
 	}
 	if col.score >= infinity {
 		var nodes []*nodeScore

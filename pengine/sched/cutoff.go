@@ -40,10 +40,12 @@ func (s *scheduler) avoidCutOffNodes() {
 	}
 }
 
-// holdMovesUntilUnfenced keeps a resource in place, if it may stay there, instead of moving it to a node that has not
-// been unfenced yet. The resource would otherwise stop first, and stay down for as long as the unfencing fails. It
-// moves in the transition that follows the unfencing. The same goes for a promoted role, so its clone gets no new
-// instance on that node until then.
+// holdMovesUntilUnfenced postpones moving a resource to a node until that node has been unfenced, provided that the
+// resource can stay where it is. Otherwise the resource would stop first and stay down for as long as the unfencing
+// fails. The move happens in the transition after the unfencing.
+//
+// Moving a clone's promoted role is postponed too. To achieve that, the clone gets no new instance on a node until
+// the node has been unfenced.
 func (s *scheduler) holdMovesUntilUnfenced() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return
@@ -94,9 +96,9 @@ func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
 	r.s.unfence(nil, n, "required by "+r.ID)
 }
 
-// breakUnfencingCycles lets a probe run before the unfencing of its node if that unfencing waits for the probe. This
-// happens if a resource has to stop before the unfencing, and one of its dependents has not been probed: the stop waits
-// for the probe, because the dependent may be active. Pacemaker leaves this cycle in the graph.
+// breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of its node, by letting the probe run
+// first. A probe normally waits for the unfencing. But the unfencing may wait for a resource to stop, and that stop
+// waits for the probes of the resource's dependents, which might be active. Pacemaker leaves this cycle in the graph.
 func (s *scheduler) breakUnfencingCycles() {
 	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
 		return

@@ -51,16 +51,15 @@ func (r *rsc) requireDemotions(cause *action, isAffected func(instance *rsc) boo
 	return ch
 }
 
-// removesRole reports whether the action is a stop or demotion that leaves no instance of the resource
-// started or promoted, respectively. A stop that is part of a live migration is ignored.
+// removesRole reports whether the action is a stop that leaves no instance of the resource running, or a demotion
+// that leaves no instance promoted. A stop that is part of a live migration is ignored.
 func (a *action) removesRole() bool {
 	return (a.task == taskStop || a.task == taskDemote) && a.is(runnable) && a.rsc.losesRole(a.task)
 }
 
-// restartsBelow reports whether a promoted dependent resource temporarily loses its local prerequisite.
-// The receiver is the stop or demotion of that prerequisite, a clone or bundle. The result is true if
-// the action interrupts the instance on the dependent's host, and the dependent will be promoted there
-// again afterward.
+// restartsBelow reports whether a promoted resource temporarily loses its prerequisite, which is a clone or bundle.
+// The receiver is the prerequisite's stop or demotion. Two conditions must hold: the prerequisite's instance on the
+// same host is stopped or demoted, and the dependent resource will be promoted again afterward.
 func (a *action) restartsBelow(dependent *rsc) bool {
 	n := dependent.soleActiveNode()
 	if a.task != taskStop && a.task != taskDemote || !a.is(runnable) || a.rsc.Variant < status.Clone || n == nil {
@@ -73,9 +72,9 @@ func (a *action) restartsBelow(dependent *rsc) bool {
 	required := slices.ContainsFunc(promotions, (*action).isRequired)
 	return slices.ContainsFunc(a.rsc.roleHolders(), func(instance *rsc) bool {
 		_, ends := instance.roleChange(a.task)
-		// Checking for a required promotion is not enough. The ordering leaves the promotion optional
-		// if the prerequisite restarts inside its container, or if the dependent resource runs in a
-		// container.
+		// Also check whether the prerequisite regains its role, because the dependent's promotion is not always
+		// marked as required. It stays optional if the prerequisite restarts inside its container, or if the
+		// dependent runs in a container.
 		return ends && instance.sharesHostWith(dependent) && (required || instance.regainsRole(a.task))
 	})
 }
@@ -124,9 +123,9 @@ func (r *rsc) roleChangeThrough(task string, counts func(*action) bool) (keeps, 
 	return keeps, ends
 }
 
-// restoresRoleFor reports whether the action starts or promotes a clone or bundle after all of its
-// instances have lost that role. The result is false unless the action "then" belongs to another
-// resource.
+// restoresRoleFor reports whether the action starts a clone or bundle after all its instances have stopped, or
+// promotes it after all have been demoted. The argument "then" is an action that is ordered after this one. The
+// result is false if both actions belong to the same resource.
 //
 // Pacemaker looks only at the instance on the dependent resource's node. It therefore leaves the
 // dependent resource running while the only promoted instance moves between two other nodes.
@@ -184,9 +183,9 @@ func (s *scheduler) updateCollectiveOrders(then *action) {
 	}
 }
 
-// promoteAfterRestart makes sure that an instance is promoted again after an ordering has forced its
-// demotion. It does nothing unless the action is such a promotion. Pacemaker omits the promotion. As a
-// result, dependent resources are not restarted, and the monitor of the promoted role fails.
+// promoteAfterRestart marks an instance's optional promotion as required if an ordering has forced the instance to be
+// demoted first. It does nothing for other actions. Pacemaker omits this promotion, with the result that dependent
+// resources are not restarted and the monitor of the promoted role fails.
 func (a *action) promoteAfterRestart() {
 	if a.task == taskPromote && a.is(optional|runnable) && a.rsc.isVariant(status.Primitive) &&
 		slices.ContainsFunc(a.rsc.findTask(taskDemote, nil, false), (*action).interruptsResource) {
@@ -208,12 +207,13 @@ func (a *action) propagate() {
 	}
 }
 
-// interruptsResource reports whether a primitive's stop or demotion will really interrupt the service.
-// It does not if an earlier round found that it will be blocked.
+// interruptsResource reports whether a primitive's stop or demotion will really interrupt the service. It returns
+// false if an earlier scheduling round found that the action will be blocked.
 func (a *action) interruptsResource() bool { return a.interruptsUnlessBlocked() && !a.isFutile() }
 
-// interruptsUnlessBlocked reports whether a primitive's stop or demotion is required and runnable so far, and does not
-// belong to a live migration. The final stop on a migration's source node belongs to the migration.
+// interruptsUnlessBlocked reports whether a primitive's stop or demotion is currently marked as required and
+// runnable. It returns false for actions that are part of a live migration, including the final stop on the source
+// node.
 func (a *action) interruptsUnlessBlocked() bool {
 	return a.is(runnable) && !a.is(optional) && !a.is(migratable) && a.rsc.activeOn(a.node)
 }
@@ -256,8 +256,9 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 		}
 		for _, o := range s.orderings {
 			for _, then := range o.actionsAfterDemotionOf(stop.rsc) {
-				// Other constraints may require the opposite order, as in "start B, then start A, then
-				// promote B". Waiting would then block the recovery forever.
+				// Do not add the ordering if the stop already waits for the other action, because the cycle would
+				// block the recovery forever. That can happen with constraints such as "start B, then start A, then
+				// promote B".
 				s.walk++
 				if !s.comesAfter(stop, then) {
 					order(stop, then, o.rel&(relOrdered|relThenImpliesFirst))
@@ -268,9 +269,9 @@ func (s *scheduler) awaitStopsAfterFailedDemotions() {
 	}
 }
 
-// replacesDemotion reports whether the action is a stop that has to end the promoted role after a
-// failed demotion. The stop must be required, or its resource must be blocked. With on-fail=ignore, the
-// result is therefore false.
+// replacesDemotion reports whether the action is the stop that recovers an instance from a failed demotion. An
+// optional stop counts only if the resource is blocked. With on-fail=ignore no stop is needed, so the result is
+// false.
 func (a *action) replacesDemotion() bool {
 	return a.task == taskStop && a.rsc != nil && a.rsc.Is(status.DemoteFailed) && (!a.is(optional) || a.rsc.Is(status.Blocked))
 }

@@ -9,13 +9,17 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// probeBeforeStoppingDependents keeps healthy resources running until the resources that they are related to have
-// been probed on the remote and guest nodes that are being connected. Such a probe may find a promoted instance,
-// for example after the whole cluster was restarted in maintenance mode. Until then, the scheduler assumes that
-// there is none, and plans to stop its dependents. [scheduler.awaitRelatedProbes] covers the other probes.
+// probeBeforeStoppingDependents delays the stops and demotions of healthy resources while a remote or guest node is
+// being connected. They wait until the resources that are related to them by constraints have been probed on that
+// node. [scheduler.awaitRelatedProbes] does the same for other probes.
 //
-// Stops that follow the loss of quorum or of a ticket are never delayed. The wait is only a precaution, so call
-// this function after those that add the orderings that safety requires.
+// The wait avoids needless stops. An unprobed node may be running a promoted instance, for example after the whole
+// cluster was restarted in maintenance mode. Until a probe finds that instance, the scheduler assumes that nothing is
+// promoted and plans to stop the instance's dependents.
+//
+// Stops that are caused by the loss of quorum or of a ticket are never delayed. Call this function after all
+// safety-critical orderings have been added. Its own orderings are only a precaution, and are skipped if they would
+// create a cycle.
 func (s *scheduler) probeBeforeStoppingDependents() {
 	probes := s.probesOfUnseenResources()
 	if len(probes) == 0 {
@@ -52,7 +56,8 @@ func (r *rsc) missesTicket() bool {
 	return r != nil && (slices.ContainsFunc(r.tickets, func(t *ticketRef) bool { return !t.isHeld() }) || r.parent.missesTicket())
 }
 
-// probesOfUnseenResources returns the probes that wait for the connection to a node that may already run resources.
+// probesOfUnseenResources returns the probes on remote and guest nodes that are not connected yet but may already be
+// running resources.
 func (s *scheduler) probesOfUnseenResources() (probes []*action) {
 	if !s.c.HaveRemoteNodes || !s.c.Quorate || !s.c.IsRunByQuorate() {
 		return nil

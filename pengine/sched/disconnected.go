@@ -9,14 +9,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles remote and guest nodes that are left without a connection although nothing has failed. The
-// unmanaged resources on such a node keep running, so their dependents keep running too. No dependent is
-// started or promoted, because nothing confirms that the node's history is still true.
+// This file handles "unattended" nodes: remote and guest nodes that have no connection, although nothing has failed.
+// Unmanaged resources keep running on an unattended node, so their dependents are left running too. However, no
+// dependent is newly started or promoted, because the node's history may be out of date.
 //
-// Pacemaker stops the dependents. For compatibility, so does the scheduler for a CIB that comes from Pacemaker.
+// Pacemaker stops the resources that depend on a resource on a disconnected node. For compatibility, this scheduler
+// does the same for a CIB that comes from Pacemaker.
 
-// runsUnattended reports whether n is a remote or guest node that has not failed, but whose connection is
-// stopped, is about to stop, or is unmanaged and has no working holder.
+// runsUnattended reports whether n is a healthy remote or guest node that is left without a connection. That is the
+// case if the connection is stopped or about to stop. It is also the case if the connection is unmanaged and its host
+// is lost.
 func (s *scheduler) runsUnattended(n *node) bool {
 	conn := n.Connection
 	if conn == nil || conn.Is(status.Failed) || n.Reconnecting || n.Unclean || n.RemoteReset || n.RemoteFenced {
@@ -32,8 +34,9 @@ func (s *scheduler) runsUnattended(n *node) bool {
 	return (stops || isStranded(n)) && s.c.IsRunByQuorate()
 }
 
-// keepsRoleUnattended reports whether a start or promotion merely stands for a role that an unmanaged resource
-// already has on an unattended node. Such an action never runs, so it needs no connection.
+// keepsRoleUnattended reports whether the action is a no-op start or promotion of an unmanaged resource on a healthy
+// but disconnected node. The resource is already started or promoted, so the action never runs and needs no
+// connection.
 func (a *action) keepsRoleUnattended() bool {
 	r := a.rsc
 	if a.task != taskStart && (a.task != taskPromote || r.Role != status.RolePromoted) {
@@ -42,8 +45,9 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// withholdDependentsOfUnattended blocks the starts and promotions that rely on a resource on an unattended node.
-// A guest that was disconnected cleanly, and whose container is unmanaged, is trusted instead.
+// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource on a healthy
+// but disconnected node. There is one exception: nothing is blocked for a guest node that was disconnected cleanly
+// and has an unmanaged container, because its history is trusted.
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
 		if len(n.Running) == 0 || !s.runsUnattended(n) || s.c.IsLeftDisconnected(n) {
@@ -62,8 +66,8 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 	}
 }
 
-// isOnlyProvidedBy reports whether r is an unmanaged primitive on the unattended node n for which no instance on a
-// reachable node stands in.
+// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on the disconnected node n. It
+// returns false if another instance of r will have the needed role on a reachable node.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
 		return false

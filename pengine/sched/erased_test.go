@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// scheduleWithActiveList is like [scheduleOnTwoNodes], but the first node has listed active resources.
+// scheduleWithActiveList is like [scheduleOnTwoNodes], but also sets the list of resources that node n1 reports as
+// possibly active.
 func scheduleWithActiveList(t *testing.T, firstNode, list, text string) waitingGraph {
 	t.Helper()
 	root, err := terse.CIB("option dc-version=2.1.5-quorate\nnode n2\nnode n1 " + firstNode +
@@ -30,7 +31,7 @@ func scheduleWithActiveList(t *testing.T, firstNode, list, text string) waitingG
 	return waitingGraphOf(res.Graph)
 }
 
-func TestResourceThatIsRemovedBeforeItsProbeIsStopped(t *testing.T) {
+func TestRemovedResourceIsStoppedEvenIfNeverProbed(t *testing.T) {
 	const listed = "gone/ocf/pacemaker/Dummy"
 	for name, history := range map[string]string{
 		"no history":    "",
@@ -85,7 +86,7 @@ func TestNotificationDoesNotTakeThePlaceOfAProbe(t *testing.T) {
 	}
 }
 
-func TestListedResourceIsStoppedIfNoProbeWouldUseItsName(t *testing.T) {
+func TestPossiblyActiveResourceWithObsoleteIDIsStopped(t *testing.T) {
 	const unique = "clone c meta.globally-unique=true meta.clone-max=2\n  primitive p"
 	for name, tc := range map[string]struct{ id, config, want string }{
 		"surplus instance":            {"p:2", unique, "stop"},

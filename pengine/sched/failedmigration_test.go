@@ -12,8 +12,9 @@ ran n1 vm start
 ran n2 vm monitor rc=7
 `
 
-// A hypervisor can finish a migration after the agent has given up. If the target were stopped first, the resource could
-// arrive there afterward, and would then be started a second time.
+// After a failed migration, the resource must stop on the source before it stops on the target. A hypervisor can
+// finish a migration after the agent has given up. If the stop on the target ran first, the resource could still
+// arrive there, and the cluster would then start a second copy.
 func TestSourceOfFailedMigrationStopsBeforeTarget(t *testing.T) {
 	const ends = " migrate_source=n1 migrate_target=n2"
 	for name, history := range map[string]string{

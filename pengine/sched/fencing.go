@@ -50,8 +50,9 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// fencingAction returns how a node is fenced. For a guest node, that depends on whether its container starts again.
-// Any other action would be sent to a fence device, and no device can fence a guest.
+// fencingAction returns the action with which a node is fenced, such as "reboot" or "off". For a guest node, it
+// ignores the configured action, and returns "reboot" if the container starts again and "off" otherwise. A different
+// action would be sent to a fence device, and no device can fence a guest.
 func (s *scheduler) fencingAction(n *node) string {
 	switch {
 	case !n.IsGuest():
@@ -113,8 +114,9 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// unfence schedules the unfencing of a node. If r is not nil, the reason is that the definition of r has changed. That
-// counts only if r unfences nodes and the change affects the unfencing, because an unfencing restarts the node's resources.
+// The unfence method schedules the unfencing of a node. A non-nil r is a resource whose definition has changed. In
+// that case, the node is unfenced only if r is an unfencing device and the change affects unfencing. Needless
+// unfencing must be avoided, because it restarts the node's resources.
 func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	if !s.c.EnableUnfencing || r != nil && !r.Unfences() {
 		return
@@ -212,8 +214,9 @@ func (s *scheduler) fenceAndShutDown() {
 // holdMigrationTargets postpones the shutdown of a migration's target node if this plan fences the
 // migration's source. It returns the source nodes.
 //
-// The resource can still arrive on the target until the source has been fenced. If the target left
-// before then, it would have to be fenced too, and watchdog fencing cannot do that.
+// A migrating resource can still arrive on the target node until the source node has been fenced. If the target left
+// the cluster before then, it would have to be fenced too, which watchdog fencing cannot do once the node has shut
+// down.
 func (s *scheduler) holdMigrationTargets(managed bool) map[*node]bool {
 	sources := map[*node]bool{}
 	for _, n := range s.nodes {

@@ -5,25 +5,24 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// futileActions holds the keys of actions that are required but can never take effect. Such an action
-// is required again in every transition. In Pacemaker, it also makes its clone's action required, so
-// the resources that are ordered after the clone restart forever. An earlier scheduling round finds three
-// kinds of futile action:
+// futileActions holds the keys of actions that are required but can never take effect. These actions come up again in
+// every transition. In Pacemaker, they make their clone's action required too, so the resources that are ordered after
+// the clone restart forever. This scheduler detects them in one scheduling round, and treats them as optional in the
+// next. Three kinds of action can be futile:
 //   - The start or promotion of a clone instance or of a part of a bundle, if it was left out of the
 //     graph.
 //   - The stop or demotion of a primitive, if another resource blocks it.
 //   - The pseudo action of an ordering with clone-min or require-all=false, if the stops or demotions
 //     that made it required are blocked.
 //
-// If a later round finds that the action takes effect after all, its value becomes false and stays
-// false.
+// If a later scheduling round finds that an action takes effect after all, its map entry is set to false permanently.
 type futileActions map[string]bool
 
 // isFutile reports whether the action must be treated as optional by the actions that follow it.
 func (a *action) isFutile() bool { return a.s.futile[a.key] }
 
-// updateFutileActions compares the futile actions with the finished graph. It reports whether they
-// have changed, in which case the stages have to run again.
+// updateFutileActions searches the finished graph for required actions that cannot take effect, and updates s.futile.
+// It reports whether s.futile has changed, in which case the scheduler must run another round.
 func (s *scheduler) updateFutileActions() (changed bool) {
 	needed := s.clonesWithDependents()
 	for _, a := range s.actions {
@@ -37,9 +36,9 @@ func (s *scheduler) updateFutileActions() (changed bool) {
 	return changed
 }
 
-// hasEffect reports whether the action really does something in the finished graph. An ordinary action
-// only has to be in the graph. For a pseudo action with a minimum, such as clone-min, the number of
-// available prerequisites must fall below that minimum.
+// hasEffect reports whether the action really does something in the finished graph. For most actions, that just means
+// being in the graph. The pseudo action of an ordering with clone-min or require-all=false has an effect only if too
+// few prerequisites stay available.
 func (a *action) hasEffect() bool {
 	if a.minRunnable > 0 {
 		return a.fallsBelowMinimum()

@@ -35,9 +35,10 @@ func (s *scheduler) breakGuestFencingCycles() {
 	}
 }
 
-// connectBeforeFencingGuest handles the starts and promotions that the guest fencing action f waits for, such as
-// those of a remote connection and its prerequisites. Such an action no longer waits for f if its resource
-// is known not to run in the guest.
+// connectBeforeFencingGuest breaks cycles between f, the fencing of a guest node, and the starts and promotions that
+// f needs. For example, the fencing may need a remote connection, while the start of that connection or its
+// prerequisites waits for all fencing. The start or promotion is allowed to run first if its resource is known not to
+// run in the guest.
 func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	mayBeInGuest := func(r *rsc) bool { return r.activeOn(f.node) || r.mayBeActiveOn(f.node) }
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
@@ -52,9 +53,9 @@ func (s *scheduler) connectBeforeFencingGuest(f *action) {
 	}
 }
 
-// stopOutsideGuestFirst breaks the cycle for the guest fencing action f. The fencing waits for some
-// stops outside the guest, which in turn wait for the stops inside the guest. This function removes the
-// second wait. The stops outside the guest keep their order among themselves.
+// stopOutsideGuestFirst breaks a cycle in f, the fencing of a guest node. The fencing waits for some stops outside
+// the guest, those wait for stops inside the guest, and those wait for the fencing. This function lets the outside
+// stops run without waiting for the inside ones. The outside stops keep their order among themselves.
 func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	for a := range s.predecessors(f) { // any order: the orderings are independent of each other
 		if a.node == f.node || a.activates() {

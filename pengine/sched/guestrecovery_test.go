@@ -27,8 +27,8 @@ defaults resource-stickiness=100
 `
 )
 
-// A guest node hosts a bundle replica. No fence device knows a guest node, so a request to fence one would fail
-// forever.
+// A lost guest node that hosts a bundle replica must be fenced only by stopping its own container. The graph must not
+// ask a fence device to do it. No device can fence a guest node, so that request would fail forever.
 func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
 	text := "primitive vm meta.remote-node=g\n" + webBundle + runningGuest + replicaOn("0", "g", "n1")
 	for name, c := range map[string]struct{ text, want, other string }{
@@ -46,7 +46,8 @@ func TestGuestIsFencedOnlyThroughItsContainer(t *testing.T) {
 	}
 }
 
-// The replica is fenced by stopping its container, which needs the connection to the remote node.
+// A bundle replica on a remote node is fenced by stopping its container, and that stop needs the connection to the
+// remote node. The connection must therefore start without waiting for the replica's fencing.
 func TestRemoteConnectionDoesNotWaitForReplicaFencing(t *testing.T) {
 	for name, config := range map[string]string{
 		"the connection requires fencing":   "defaults requires=fencing\n",
@@ -62,8 +63,9 @@ func TestRemoteConnectionDoesNotWaitForReplicaFencing(t *testing.T) {
 	}
 }
 
-// The guest is fenced by stopping its container. The container stops only after its dependent resource, which needs
-// the connection to the remote node.
+// A remote connection must start without waiting for the fencing of a guest node if the fencing needs that
+// connection. Here the guest is fenced by stopping its VM, and a resource on the remote node has to stop before the
+// VM does.
 func TestRemoteConnectionDoesNotWaitForGuestFencing(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "lost", `primitive far ocf:pacemaker:remote
 primitive vm meta.remote-node=g
@@ -103,7 +105,8 @@ func TestPromotionWaitsForPromotedReplicaThatCannotBeFenced(t *testing.T) {
 	}
 }
 
-// The whole cluster was restarted in maintenance mode. The probes on the cluster nodes have finished.
+// The whole cluster was restarted in maintenance mode, and only the cluster nodes have been probed so far. A resource
+// that needs a promoted instance must not stop until the remote and guest nodes have been probed for that instance.
 func TestDependentKeepsRunningUntilItsPrerequisiteIsProbed(t *testing.T) {
 	const (
 		app        = "primitive app\nran n2 app start\nran n1 app monitor rc=7\n"

@@ -143,9 +143,8 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// blockPromotionsBeside blocks all promotions in a bundle while one replica may be promoted without the
-// scheduler's knowledge. That is the case if the replica's node n has no history for the instance, and
-// the replica can be neither probed nor stopped.
+// blockPromotionsBeside blocks all promotions in a bundle if the replica with guest node n might already be promoted.
+// That is the case if n has no history for the instance, and the replica can be neither probed nor stopped.
 func (s *scheduler) blockPromotionsBeside(n *node) {
 	if !n.IsGuest() || !s.c.WasInUse(n) || n.Connection.Is(status.Removed) {
 		return
@@ -224,9 +223,9 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 	return actions
 }
 
-// activations returns the actions that would give a primitive a role that it does not have yet. These
-// are its starts if it is inactive, and its promotions if it is not promoted. A failed resource counts
-// as neither, because a failed probe makes it look active on a node where it may never have run.
+// The activations method returns a primitive's start actions if it is inactive, and its promote actions if it is not
+// promoted. For a failed resource, it always returns both, because a failed probe makes a resource look active on a
+// node where it may never have run.
 func (r *rsc) activations() (actions []*action) {
 	inDoubt := r.Is(status.Failed) && r.s.c.IsRunByQuorate()
 	if len(r.ActiveOn) == 0 || inDoubt {

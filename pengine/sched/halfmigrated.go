@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// holdMigrations pins each resource that is in the middle of a live migration to the migration's
-// target, even if another node now scores higher. Choosing another node would force a restart, whereas
-// a later transition can still move the resource live. Resources that it must be colocated with are
-// pinned too, because they are assigned before it.
+// holdMigrations pins each half-migrated resource to the target of its live migration, even if another node now
+// scores higher. Choosing another node now would force a restart, whereas a later transition can migrate the resource
+// there live. The primaries of the resource's mandatory colocations are pinned too, because they are assigned first.
 func (s *scheduler) holdMigrations() {
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -108,10 +107,12 @@ func (r *rsc) homeNode() *node {
 	return r.CurrentNode()
 }
 
-// relationAfter returns the relation to use when this action is ordered after "first". That is normally
-// rel. The exception is the stop on the source of a completed migration. The resource keeps running on
-// the target, so this stop must not force dependent resources or later group members to stop. If the resource
-// is a connection, the stop does not affect the actions on the remote node either.
+// relationAfter returns the ordering flags to use when this action is ordered after the action "first". It returns
+// rel unchanged, unless this action is the cleanup stop on the source of a completed migration.
+//
+// A migrated resource keeps running on its target, so the cleanup stop on the source must not force dependent
+// resources or later group members to stop. If the resource is a remote connection, that stop must not affect the
+// actions on the remote node either.
 func (a *action) relationAfter(first *action, rel relation) relation {
 	if !a.is(migrationAbort) || first.rsc == a.rsc || len(a.rsc.ActiveOn) == 0 || a.rsc.activeOn(a.node) || !a.s.c.IsRunByQuorate() {
 		return rel
@@ -125,10 +126,10 @@ func (a *action) relationAfter(first *action, rel relation) relation {
 	return rel
 }
 
-// flagsBefore returns the flags to use for this action when it is ordered before the stop or demotion
-// of a prerequisite. Such an ordering cancels a migration if the flags include "migratable". That flag
-// is removed to let a half-finished migration continue, provided that the prerequisite is a clone that
-// keeps its role on the migration's target.
+// flagsBefore returns the flags to use for this action when it is ordered before the stop or demotion of a
+// prerequisite. That ordering normally cancels a live migration. However, a half-finished migration may continue if
+// the prerequisite is a clone that keeps its role on the migration's target. In that case, flagsBefore omits the
+// "migratable" flag, so that the ordering leaves the migration alone.
 func (a *action) flagsBefore(then *action, flags actionFlags) actionFlags {
 	target := a.rsc.MigrationTarget
 	if target == nil || !then.rsc.isVariant(status.Clone) || then.task != taskStop && then.task != taskDemote ||

@@ -15,7 +15,7 @@ import (
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	if r.Is(status.IsConnection) && current == r.HandedTo {
-		return false // the source was lost before this node took the connection over
+		return false // an earlier migration of the connection to this node lost its source and never finished
 	}
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
@@ -157,9 +157,9 @@ func (r *rsc) createMigrationActions(current *node) {
 	}
 }
 
-// stopSourceBeforeTarget orders the two stops that follow a failed migration. The agent may have handed the migration to
-// another service, such as a hypervisor, which can still complete it until the resource has stopped on the source. A lost
-// source is not waited for, because the DC probes the target after fencing it.
+// stopSourceBeforeTarget makes a resource stop on the source of a failed migration before it stops on the target.
+// Until the source has stopped, an external service such as a hypervisor could still complete the migration. No
+// ordering is added if the source node is lost, because the DC probes the target after it has fenced the source.
 func (r *rsc) stopSourceBeforeTarget() {
 	source, target := r.FailedSource, r.FailedTarget
 	if source == nil || target == nil || source.Unclean || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {
@@ -212,8 +212,8 @@ func (s *scheduler) orderMigrations(o *ordering) {
 	case t1 == taskStop && o.appliesToMembersOf(o.first):
 		for _, m := range o.first.primitives() {
 			if m.MigrationTarget != nil {
-				// This migration has already begun, so it cannot be delayed. Order the member's own
-				// task instead, so that a stop of the prerequisite can cancel the migration.
+				// This migration has already begun, so it cannot be delayed. Apply the ordering directly to the group
+				// member or clone instance instead, so that a stop of the prerequisite can cancel the migration.
 				orderTasks(m, t1, o.then, t2, o.rel)
 			} else {
 				orderMigrationsOf(m, t1, o.then, t2)

@@ -18,9 +18,9 @@ func (r *rsc) cloneMin() int {
 	return max(0, int(n))
 }
 
-// restartBelowMinimum restarts the dependent resources of an ordering with clone-min or
-// require-all=false if too few prerequisites stay available during the transition. To do so, it marks
-// the ordering's pseudo action as required. It does nothing if the receiver is any other action.
+// restartBelowMinimum enforces an ordering with clone-min or require-all=false. If too few prerequisites stay
+// available during the transition, it restarts the dependent resources by marking the ordering's pseudo action as
+// required. It does nothing unless the receiver is that pseudo action.
 func (a *action) restartBelowMinimum() {
 	if a.minRunnable == 0 || !a.is(runnable) || a.isFutile() || !a.fallsBelowMinimum() {
 		return
@@ -31,9 +31,9 @@ func (a *action) restartBelowMinimum() {
 	}
 }
 
-// demoteBelowMinimum demotes the instances whose promotion depends on an ordering with clone-min or
-// require-all=false if too few prerequisites stay available, whether or not the prerequisites return. It does
-// nothing unless the receiver is the pseudo action of such an ordering.
+// demoteBelowMinimum enforces an ordering with clone-min or require-all=false whose "then" action is a promotion. If
+// too few prerequisites stay available, even temporarily, it demotes the dependent instances. It does nothing unless
+// the receiver is the ordering's pseudo action.
 func (a *action) demoteBelowMinimum() {
 	if a.minRunnable == 0 || a.isFutile() || !a.fallsBelowMinimum() {
 		return

@@ -29,7 +29,8 @@ func TestDemotionPrecedesDropBelowCloneMin(t *testing.T) {
 	})
 }
 
-// The prerequisites form a set with require-all=false.
+// A promotion is ordered after a resource set with require-all=false. The instance must stay promoted while any
+// member of the set runs, and must be demoted before the last member stops.
 func TestInstanceStaysPromotedWhileAnyPrerequisiteRuns(t *testing.T) {
 	root := settledStack(t, promotableDB+`primitive x
 group y

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// The connection to an unprobed remote node fails to start. The node is fenced only if reconnect_interval is set,
-// because the attempts to connect may then never run out.
+// The connection to an unprobed remote node fails to start. If reconnect_interval is set, the node must be fenced,
+// because the cluster could otherwise retry the connection forever. Without reconnect_interval, the node must not be
+// fenced yet.
 func TestUnprobedRemoteNodeIsFencedWithReconnectInterval(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100

@@ -5,7 +5,8 @@ package sched_test
 
 import "testing"
 
-// A refresh has erased the history of the container, which runs in the virtual machine.
+// A bundle's container may be running on a guest node, but a refresh has erased its history. The container must be
+// probed on that guest node before it starts elsewhere.
 func TestContainerOfAReplicaIsProbedOnAGuestNode(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i network.control-port=9999
   primitive p

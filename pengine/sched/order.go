@@ -249,7 +249,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 	}
 	rel := orderRelation(kind, task1, sym)
 	if sym == inverseOrder && !requiresAll(set2, inverse[task2]) {
-		rel &^= relThenDemotesFirst // one prerequisite is enough, so [action.demoteBelowMinimum] decides
+		rel &^= relThenDemotesFirst // one prerequisite is enough, so leave any demotion to [action.demoteBelowMinimum]
 	}
 	list1, ok1 := s.setMembers(set1)
 	list2, ok2 := s.setMembers(set2)

@@ -17,14 +17,14 @@ func stateOfNode(root *etree.Element, node string) *etree.Element {
 	return document.ChildWith(document.Child(root, "status"), "node_state", "uname", node)
 }
 
-// awaitController shows a node as a member of the ring whose controller has not appeared yet.
+// awaitController marks a node as pending: it is a cluster member, but its controller is not online yet.
 func awaitController(root *etree.Element, node string) {
 	for name, value := range map[string]string{"crmd": "offline", "join": "down", "expected": "down"} {
 		document.Set(stateOfNode(root, node), name, value)
 	}
 }
 
-// awaitFirstJoin is like [awaitController], but the node has no history, as after a restart of all stacks.
+// awaitFirstJoin marks a node as pending and erases its history, as after a restart of the whole cluster.
 func awaitFirstJoin(root *etree.Element, node string) {
 	awaitController(root, node)
 	state := stateOfNode(root, node)
@@ -58,7 +58,8 @@ func requireBlocked(t *testing.T, root *etree.Element, step string, results ...s
 	}
 }
 
-// The dependent may be running on a node that is pending, unprobed, or lost and not fenced.
+// A resource must not stop while one of its dependents may be running on an unreachable node. The test covers nodes
+// that are pending, unprobed, or lost and not yet fenced.
 func TestUnreachableDependentKeepsPrerequisiteRunning(t *testing.T) {
 	for kind, dependent := range map[string]string{
 		"primitive":      "primitive b\nlocation l b n1 10\norder o a b",
@@ -95,7 +96,8 @@ func TestPromotionWaitsForProbeOnPendingNode(t *testing.T) {
 	requireBlocked(t, root, "promote db")
 }
 
-// The promoted instance is known to have run on the lost node.
+// The node with the promoted instance is lost. Another instance must be promoted without waiting for a probe on a
+// pending node, because the scheduler already knows where the promoted instance ran.
 func TestPendingNodeDoesNotDelayPromotionFailover(t *testing.T) {
 	root := settledStack(t, "node n3\nclone c meta.promotable=true\n  primitive db")
 	awaitFirstJoin(root, "n3")

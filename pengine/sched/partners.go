@@ -16,12 +16,12 @@ import (
 // it. Pacemaker keeps those choices. In a Quorate cluster, the scheduler runs again and avoids the
 // instance.
 
-// A strandedTask is a start or promotion of an instance that cannot run on a particular node, because
-// an interleaved ordering finds no partner instance there.
+// A strandedTask is a start or promotion of a clone instance that cannot run on a particular node. The reason is an
+// interleaved ordering whose prerequisite has no matching instance on that node.
 type strandedTask struct{ instance, node, task string }
 
-// strandedTasks holds the starts and promotions that earlier scheduling rounds found to be impossible.
-// If a later round shows that a task can run after all, its value becomes false and stays false.
+// strandedTasks holds the starts and promotions that earlier scheduling rounds found to be impossible. If a later
+// round shows that a task can run after all, its map entry is set to false permanently.
 type strandedTasks map[strandedTask]bool
 
 // isStranded reports whether an earlier round found that the task cannot run on the instance's assigned node.
@@ -51,14 +51,16 @@ func (r *rsc) canBePromoted(on *node) bool {
 	return !r.isStranded(taskStart) && !r.isStranded(taskPromote)
 }
 
-// A missingPartner records that an interleaved order rules out a task of an instance in this round.
+// A missingPartner records that an instance cannot be started or promoted in the current scheduling round. An
+// interleaved ordering requires a matching instance of another clone on the same node, and there is none.
 type missingPartner struct {
 	instance *rsc
 	node     *node
 	task     string
 }
 
-// notePartnerMissing records that the instance's partner does not reach the role that an order requires.
+// notePartnerMissing records that an interleaved ordering keeps this instance from being started or promoted, because
+// the prerequisite will not have the required role on the same node.
 func (r *rsc) notePartnerMissing(task string, rel relation) {
 	if task != taskStart && task != taskPromote || rel&(relUnrunnableFirstBlocks|relFirstImpliesThen|relAsymmetric) == 0 {
 		return
@@ -69,13 +71,14 @@ func (r *rsc) notePartnerMissing(task string, rel relation) {
 	}
 }
 
-// updateStrandedTasks compares the stranded tasks with the finished graph. It reports whether a change can
-// affect a choice, in which case the stages have to run again.
+// updateStrandedTasks updates s.stranded, the set of starts and promotions that interleaved orderings make
+// impossible. It reports whether the update could affect the choice of nodes or roles, in which case the scheduler
+// must run another round.
 func (s *scheduler) updateStrandedTasks() (again bool) {
 	found := map[strandedTask]bool{}
 	for m := range s.missingPartners { // any order: the instances are independent of each other
 		if m.instance.assignedTo() == nil {
-			m.task = taskStart // the order has withdrawn the assignment
+			m.task = taskStart // the ordering has unassigned the instance, so it cannot even start
 		}
 		if m.keepsRole() {
 			continue
@@ -95,8 +98,8 @@ func (s *scheduler) updateStrandedTasks() (again bool) {
 	return again
 }
 
-// keepsRole reports whether the instance is already started or promoted, as m.task would make it, and
-// stays so during the transition.
+// keepsRole reports whether the instance already has the role that m.task leads to (Started or Promoted), and keeps
+// that role throughout the transition.
 func (m missingPartner) keepsRole() bool {
 	r := m.instance
 	if m.task == taskPromote {
@@ -111,9 +114,9 @@ func (m missingPartner) keepsRole() bool {
 	})
 }
 
-// affectsChoices reports whether the missing partner could change the scheduler's decisions. It could
-// if the instance may have been chosen for promotion, or if other resources are colocated with its
-// clone.
+// affectsChoices reports whether the scheduler might decide differently if it knew that this instance cannot be
+// started or promoted. That is the case if the instance may have been chosen for promotion, or if other resources are
+// colocated with its clone.
 func (m missingPartner) affectsChoices() bool {
 	if m.task == taskPromote {
 		return m.instance.roleRsc().State(false) == status.RolePromoted

@@ -9,8 +9,8 @@ import "github.com/quorate/quorate/pengine/status"
 // node that has not joined yet. The usual ordering of promotions after demotions does not cover this
 // case, because it ignores demotions that cannot run.
 //
-// Pacemaker promotes regardless. For compatibility, this step is skipped for a CIB that comes from
-// Pacemaker.
+// Pacemaker promotes another instance without waiting for the demotion on the pending node. For compatibility, this
+// step is skipped for a CIB that comes from Pacemaker.
 func (s *scheduler) awaitDemotionsOnPendingNodes() {
 	blocked := map[*status.Resource][]*action{}
 	for _, a := range s.actions {
@@ -31,9 +31,10 @@ func (s *scheduler) awaitDemotionsOnPendingNodes() {
 	}
 }
 
-// withholdForPendingNodes withholds the promotions and stops of the finished graph that would be unsafe if a resource
-// were running on a pending node where it cannot be probed yet. It reports whether there were any, in which case the
-// stages have to run again. Starts are already blocked by their ordering after the probe.
+// withholdForPendingNodes handles resources that may be running on a pending node, where they cannot be probed yet.
+// It checks the finished graph, and blocks the promotions and stops that would be unsafe if they were running there.
+// Starts need no handling, because they already wait for the probe. It reports whether it blocked anything, in which
+// case the scheduler must run another round.
 func (s *scheduler) withholdForPendingNodes() bool {
 	before := len(s.withheld)
 	var needs requirements
@@ -47,7 +48,7 @@ func (s *scheduler) withholdForPendingNodes() bool {
 			s.withhold(r.promotionsOfClone(), warning)
 		}
 		if !r.Is(status.Managed) || n.Maintenance || s.stopsForLackOfQuorum() {
-			continue // the prerequisites would also stop if the resource were known to be active
+			continue // in these cases, even an active resource would not keep its prerequisites running
 		}
 		if needs == nil {
 			needs = s.startRequirements()
@@ -69,7 +70,8 @@ func (r *rsc) promotedInstances() (count int) {
 	return count
 }
 
-// dependsOnPendingNode reports whether a node is pending, or is connected through a node that is.
+// dependsOnPendingNode reports whether a cluster node is pending. For a remote or guest node, it checks the node that
+// hosts the connection.
 func dependsOnPendingNode(n *node) bool {
 	if n != nil && n.Connection != nil {
 		n = status.CurrentHost(n.Connection)

@@ -13,9 +13,9 @@ import "slices"
 // Pacemaker creates these cycles. For compatibility, they are left in place for a CIB that comes from
 // Pacemaker.
 
-// banPrerequisites bans a resource from a remote or guest node if the resource must start before that
-// node's connection or container. If the resource already runs there, it only gets a warning, because
-// there is no way to move it without violating the constraint.
+// banPrerequisites bans a resource from a remote or guest node if the resource must start before that node's
+// connection or container. If the resource already runs there, the function only warns, because the resource cannot
+// be moved without violating the ordering.
 func (s *scheduler) banPrerequisites() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
@@ -46,8 +46,8 @@ func appendNew(list []string, text string) []string {
 	return append(list, text)
 }
 
-// An orderSide is one side of an ordering: a resource, or the pseudo action that stands for some
-// members of a set or some instances of a clone.
+// An orderSide is the "first" or "then" side of an ordering. It is either a resource or a pseudo action. The pseudo
+// action represents several members of a set or several instances of a clone.
 type orderSide struct {
 	rsc    *rsc
 	pseudo *action
@@ -154,9 +154,9 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 
 func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
 
-// skipProbes breaks the cycles in which a connection's start indirectly waits for a probe that needs
-// the connection. It lets the start's predecessors run without waiting for such a probe. It does so
-// only if the probed resource is not allowed on the node, or if the node is known to be idle.
+// skipProbes breaks cycles in which the start of a remote connection indirectly waits for a probe that needs the same
+// connection. It removes the wait for the probe, but only if the probed resource is not allowed on the remote node,
+// or if the node is known to be idle.
 func (s *scheduler) skipProbes(start *action, n *node, idle bool) {
 	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
 		for _, in := range a.before {

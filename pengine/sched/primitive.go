@@ -76,8 +76,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	case r.assigned != nil && r.NextRole != status.RoleStopped:
 		n.Online = n.Online || !n.AwaitsConnection() || s.mayHideResources(n)
 		if !n.Online {
-			// An attempt to connect does not count as load. The attempts move from node to node for as long as
-			// the remote node is down, and each one would otherwise displace a resource that has no stickiness.
+			// Do not count an attempt to connect to a remote node as load on the cluster node. While the remote node
+			// is down, the cluster nodes take turns trying to connect. If the attempts counted, each one would push a
+			// resource without stickiness to another node.
 			s.placed[r.assigned.node.Index]--
 		}
 		if !n.Seen && (n.Online || !n.HistoryLost(s.c)) {

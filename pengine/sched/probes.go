@@ -91,8 +91,9 @@ func (r *rsc) isExcludedFromRemote(n *node) bool {
 		(r.Is(status.FenceDevice) || r.Is(status.IsConnection) || n.IsGuest() && r.guestConnection() != nil && !r.mayNestIn(n))
 }
 
-// mayNestIn reports whether r is the container of a bundle's replica and may run in the guest node n. Pacemaker
-// places such a container there without probing it, and so does the scheduler for a CIB that comes from Pacemaker.
+// mayNestIn reports whether r is a bundle's container that may run inside the guest node n, and so must be probed
+// there. Pacemaker never probes a container on a guest node, so the result is always false for a CIB that comes from
+// Pacemaker.
 func (r *rsc) mayNestIn(n *node) bool {
 	if !r.allowsNesting() || n.Connection.InBundle() || !r.s.c.IsRunByQuorate() {
 		return false

@@ -108,7 +108,7 @@ func (r *rsc) setInstanceRoles() {
 	}
 	for _, k := range r.children {
 		if k.cannotBeDemoted() {
-			k.setRole(new(0)) // it has been counted already
+			k.setRole(new(0)) // this instance has already been counted toward promoted-max
 		} else {
 			k.setRole(&promoted)
 		}
@@ -119,9 +119,8 @@ func (r *rsc) setInstanceRoles() {
 //   - The instance is promoted and unmanaged, for example because its node is in maintenance.
 //   - Its demotion has failed, and its stop is blocked.
 //
-// Such an instance counts toward promoted-max, even if its node was removed. Pacemaker may promote an
-// additional instance instead. For compatibility, the result is always false for a CIB that comes from
-// Pacemaker.
+// An instance that cannot be demoted counts toward promoted-max, even if its node was removed. Pacemaker may promote
+// an additional instance instead. For compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (r *rsc) cannotBeDemoted() bool {
 	return slices.ContainsFunc(r.primitives(), func(p *rsc) bool {
 		stuck := p.Role == status.RolePromoted && !p.Is(status.Managed) || p.Is(status.DemoteFailed) && r.hasFlagInTree(status.Blocked)
@@ -190,11 +189,13 @@ func (r *rsc) setInstancePriority(k *rsc) {
 	}
 }
 
-// hostOfReplica returns the node that will run the container of the replica n, if r is an instance of that bundle's
-// primitive. Otherwise it returns nil, as it does for a CIB that comes from Pacemaker.
+// hostOfReplica takes the guest node n of a bundle replica, and returns the host that will run the replica's
+// container. It returns nil if r does not run inside a bundle, if n is not a replica's node, or if the CIB comes from
+// Pacemaker.
 //
-// A location constraint for the promoted role applies to the replica if it names that host. Other rules are evaluated
-// only for the replica, because a rule such as "not_defined ready" would also match the host of every ready replica.
+// A location constraint for the promoted role applies to a replica if the constraint selects the replica's host by
+// name. Other rules are evaluated only against the replica's own node. Evaluating them against the host would be
+// wrong: "not_defined ready" would match the host even if the replica has the attribute "ready".
 func (r *rsc) hostOfReplica(n *node) *node {
 	if !r.isInBundleOn(n) || !r.s.c.IsRunByQuorate() {
 		return nil

@@ -11,7 +11,7 @@ import (
 
 func TestBanOfPromotedRoleAppliesToTheHostsOfABundle(t *testing.T) {
 	for name, c := range map[string]struct {
-		operation string // of a rule's expression; empty for a constraint without a rule
+		operation string // the operator in the rule's expression; empty for a constraint without a rule
 		attribute string
 		demotes   bool
 	}{

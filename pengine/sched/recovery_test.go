@@ -112,7 +112,7 @@ func TestNoInstanceStartsOnNodeWithBlockedInstance(t *testing.T) {
 	}
 }
 
-func TestNoInstanceStartsWhereFailedOneCannotStop(t *testing.T) {
+func TestNoInstanceStartsOnNodeWhereFailedInstanceCannotStop(t *testing.T) {
 	root := settledStack(t, "clone c meta.interleave=true\n  primitive dlm op.monitor=10s\n"+
 		"clone d meta.interleave=true\n  primitive fs op.monitor=10s,on-fail=block\norder o c d\ncolocation with d c INFINITY")
 	setValue(root, "n1-attrs-standby", "on")
@@ -145,13 +145,15 @@ ran n1 vm stop op-sequence=2 last-rc-change=1799999991
 			}
 		})
 	}
-	// The resource was recovered on the target, whose history has since been refreshed.
+	// The resource has been recovered on the migration's target, and a refresh has since replaced its history there
+	// with a probe. It must be left running.
 	if steps := runnableSteps(graphFor(t, history+"location l vm n2 10\nran n2 vm monitor rc=0")); len(steps) > 0 {
 		t.Errorf("vm is healthy on n2, but the graph has %q", steps)
 	}
 }
 
-// The dependent has failed to stop on a lost node, so it may still be running there.
+// A resource has failed to stop on a lost node that cannot be fenced. It may still be running there, so its
+// prerequisite must not stop.
 func TestDependentOnUnfencedNodeKeepsPrerequisiteRunning(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 quorum 0

@@ -35,8 +35,8 @@ func TestParameterChangeTurnsMigrationIntoRestart(t *testing.T) {
 	}
 }
 
-// The target's history still has a probe from before the change. That probe says nothing about the
-// parameters of the instance that arrives.
+// A resource was restarted with new parameters and is now half migrated. The migration must continue, even though the
+// target's history still has a probe with the old parameters. That probe says nothing about the migrating instance.
 func TestMigrationContinuesAfterEarlierParameterChange(t *testing.T) {
 	root := settledStack(t, migratableVM)
 	setValue(root, "vm-params-size", "2")

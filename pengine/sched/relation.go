@@ -36,7 +36,7 @@ const (
 	relIfRequiredOnSameNode
 	relGuestAllowed
 	relThenCancelsFirst
-	relThenDemotesFirst // if the first action is a demotion, it is required when the prerequisite loses its role
+	relThenDemotesFirst // a demotion ("first") becomes required if its prerequisite ("then") is stopped or demoted
 )
 
 // relMandatory contains the flags that distinguish mandatory orders from optional ones.
@@ -88,7 +88,7 @@ func (s *scheduler) addOrdering(o ordering) {
 // orderTasks orders a task of one resource before a task of another resource.
 func orderTasks(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
 	if first == then && firstTask == thenTask && first.s.c.IsRunByQuorate() {
-		return // the constraint names two members of one cloned group, and both stand for the clone
+		return // the constraint names two members of one cloned group, so both IDs resolve to the same clone
 	}
 	first.s.addOrdering(ordering{
 		first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), rel: rel,
@@ -172,10 +172,10 @@ func (s *scheduler) orderFirst(o *ordering) {
 	}
 }
 
-// hasNothingToEnd reports whether the task is a stop of a stopped resource, or a demotion of a resource
-// that is not promoted. An ordering must not create a placeholder action for such a task. Placeholders
-// are unrunnable. A placeholder for one group member's demotion would therefore cancel the orderings
-// that wait for the other members' demotions.
+// hasNothingToEnd reports whether the task would stop a resource that is already stopped, or demote one that is not
+// promoted. An ordering must not create a placeholder action for the task in that case, because placeholders are
+// unrunnable. In a group, one member's unrunnable demotion would cancel the orderings that wait for the other
+// members' demotions.
 func (r *rsc) hasNothingToEnd(task string) bool {
 	role := r.State(true)
 	if task == taskDemote && r.parent.isVariant(status.Group) && r.s.c.IsRunByQuorate() {

@@ -48,10 +48,10 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while
-// the partition has no quorum. A move would only stop the resource: the controller would refuse the
-// start, because the other partition could not learn of it. If fencing is disabled, only moves to
-// remote and guest nodes are prevented.
+// freezePlacement implements no-quorum-policy=freeze by keeping active resources on their nodes while the partition
+// has no quorum. Trying to move a resource would leave it stopped. The controller refuses to start it on a new node,
+// because the other partition could not learn that it runs there. If fencing is disabled, only moves to remote and
+// guest nodes are prevented.
 func (s *scheduler) freezePlacement() {
 	if s.c.Quorate || s.c.Options.NoQuorum != status.NoQuorumFreeze || !s.c.IsRunByQuorate() {
 		return
@@ -142,15 +142,16 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
-// connectBeforeArrival makes a migration to a remote or guest node wait for the start of the node's connection, as the
-// start of a resource does. The migration must not have begun, and "from" is its migrate_from action.
+// connectBeforeArrival makes a migration to a remote or guest node wait until the node's connection has started. The
+// first argument is the migration's migrate_from action. The migration must not have begun yet.
 //
-// Pacemaker orders that action like a stop. The resource can then arrive before its guest has booted, or just before
-// the guest is stopped. For compatibility, the scheduler does the same for a CIB that comes from Pacemaker.
+// Pacemaker orders a migrate_from as if it were a stop. A resource can then arrive on a guest that has not booted yet
+// or is about to be stopped. For compatibility, this scheduler does the same for a CIB that comes from Pacemaker.
 func connectBeforeArrival(from *action, conn *rsc) {
 	from.router = conn.node()
 	for _, a := range from.rsc.actions {
-		// The start is a pseudo action so far, but it has to run if an ordering cancels the migration.
+		// Order the start too. It is only a pseudo action now, but it becomes a real start if an ordering cancels the
+		// migration.
 		if a.task == taskMigrateTo || a.task == taskStart {
 			orderAfterStart(conn, a, 0)
 		}

@@ -15,8 +15,9 @@ location l p far 100
 ran far p start
 `
 
-// The node that hosts the connection is listed after the remote node.
-func TestShutdownLockDoesNotHideRemoteConnection(t *testing.T) {
+// With shutdown-lock enabled, a remote node must still be recognized as connected if the status section lists it
+// before the node that hosts its connection.
+func TestRemoteNodeCountsAsConnectedWithShutdownLock(t *testing.T) {
 	const (
 		text       = remoteBeforeItsHolder + "primitive far ocf:pacemaker:remote"
 		connection = "\nran n3 far start\n"

@@ -48,8 +48,9 @@ func (s *scheduler) mayHideResources(n *node) bool {
 	return slices.ContainsFunc(s.rscs, func(r *rsc) bool { return r.mayBeActiveOn(n) })
 }
 
-// hasMissedReconnection reports whether a remote node that may hide resources must be fenced although other attempts
-// to connect would follow. With a reconnect_interval, failures expire, so those attempts might never run out.
+// hasMissedReconnection reports whether a remote node must be fenced after a failed connection attempt, without
+// waiting for further attempts. That applies if the node may be running unknown resources and has a
+// reconnect_interval. The interval makes failures expire, so the cluster could otherwise retry forever.
 func (s *scheduler) hasMissedReconnection(n *node) bool {
 	conn := n.Connection
 	if conn == nil || conn.ReconnectMS == 0 || !conn.Is(status.Failed) || !conn.Is(status.ConnectFailed) {

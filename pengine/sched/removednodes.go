@@ -62,9 +62,10 @@ func (s *scheduler) actionsEmptying(n *node) (steps []*action, complete bool) {
 	return steps, !slices.ContainsFunc(steps, func(a *action) bool { return !a.belongsInGraph() })
 }
 
-// warnAboutAbandonedResources warns about each removed node that keeps running resources because they are unmanaged.
-// Only the status section still lists those resources. Without the connection's parameters, the cluster cannot
-// probe the node after a loss of that section. It also warns about each node to which that has happened.
+// warnAboutAbandonedResources warns about each remote or guest node that was removed from the configuration but still
+// runs unmanaged resources. Only the status section records those resources. If that section is lost, the cluster
+// cannot probe the node, because the connection's parameters are gone too. A separate warning covers nodes whose
+// status has already been lost.
 func (s *scheduler) warnAboutAbandonedResources() {
 	for _, n := range s.nodes {
 		if !n.Remote || n.Connection != nil && !n.Connection.Is(status.Removed) || !s.c.IsRunByQuorate() {
@@ -130,10 +131,9 @@ func (s *scheduler) awaitRemovedReplicas() {
 	}
 }
 
-// banFutureContainers bans a resource from remote and guest nodes if it is about to become the
-// container of a guest node. That change is postponed while a removed node still uses the guest's name.
-// Without the ban, the resource might start on such a node and have to move once the change takes
-// effect.
+// banFutureContainers handles resources that are configured to launch a guest node, but cannot do so yet because a
+// removed node still uses the guest's name. It bans them from remote and guest nodes in advance. Otherwise one of
+// them might start there, and would have to move once it becomes a guest's container.
 func (s *scheduler) banFutureContainers() {
 	for _, id := range s.c.Postponed {
 		if r := s.of[s.c.FindResource(id, status.MatchExact)]; r != nil && r.Variant == status.Primitive {

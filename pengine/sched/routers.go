@@ -9,24 +9,25 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file chooses the routers of the actions on a remote node whose connection stops, restarts or moves. The router is
-// the cluster node that forwards an action, so it must hold the connection for as long as the action runs. The choice is
-// made last, because it follows from the action's place in the finished graph.
+// This file chooses a router for each action on a remote node whose connection stops, restarts or moves. The router
+// is the cluster node that forwards the action, so it must be connected to the remote node for as long as the action
+// runs. Routers are chosen last, because the choice depends on the order of the actions in the finished graph.
 //
-// Pacemaker chooses the router by the action's task. For compatibility, so does the scheduler for a CIB that comes from
-// Pacemaker.
+// Pacemaker chooses the forwarding node from the type of action, such as start or stop. For compatibility, this
+// scheduler does the same for a CIB that comes from Pacemaker.
 
-// A handover describes how a transition changes a connection. Any of its fields can be nil.
+// A handover describes how a transition stops, restarts or moves a remote connection. Any of its fields can be nil.
 type handover struct {
 	holder    *node   // the node that is connected before the change
-	connect   *action // the action that the holder needs first, if it is not connected yet
-	release   *action // the action with which the holder disconnects
-	reconnect *action // the action that makes the next connection
+	connect   *action // the action that first connects that node, if it is not connected yet
+	release   *action // the action that ends the old connection
+	reconnect *action // the action that makes the new connection
 }
 
-// routeActions makes each action on a remote node run entirely before or entirely after a change of the node's
-// connection, and routes it through the node that is connected at that time. The connection of a guest node is left out
-// unless it migrates, because it otherwise follows the guest's container.
+// routeActions handles remote nodes whose connection stops, restarts or moves. It orders each action on those nodes
+// entirely before or entirely after that change, and routes the action through the cluster node that is connected at
+// the time. Guest nodes are skipped unless their connection can migrate, because the connection otherwise just
+// follows the guest's container.
 func (s *scheduler) routeActions() {
 	handovers := map[*node]*handover{}
 	for _, n := range s.nodes {
@@ -79,8 +80,9 @@ func (r *rsc) plannedHandover() handover {
 	return h
 }
 
-// route sends an action through the next holder of the connection, so that the action cannot delay the handover. It uses
-// the present holder if there is no next one, or if the handover already waits for the action.
+// The route method chooses the cluster node that forwards an action to a remote node. It prefers the connection's new
+// host, so that the action cannot delay the reconnection. It uses the old host if there is no new one, or if the
+// reconnection already waits for the action.
 func (h *handover) route(a *action) {
 	switch {
 	case h.reconnect != nil && requireBefore(h.reconnect, a):

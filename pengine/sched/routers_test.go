@@ -20,8 +20,9 @@ const (
 	stillRuns      = " status=-1 rc=193 id=far_last_0\n"
 )
 
-// connectionStates lists the states of a connection that migrates from n1 to n2. The holder is the node
-// that is connected once the running operations have ended. The lost node, if any, has not been fenced.
+// connectionStates lists the possible states of a remote connection that migrates from n1 to n2. The "holder" field
+// names the node that is connected once the running operations have ended. The "lost" field optionally names a node
+// that is lost and not yet fenced.
 var connectionStates = map[string]struct{ history, holder, lost string }{
 	"not begun":               {holder: "n1"},
 	"monitor failed":          {history: "ran n1 far monitor interval=10s rc=1\n", holder: "n1"},
@@ -48,7 +49,7 @@ var connectionGoals = map[string]string{
 	"shutdown":   "",
 }
 
-// remoteWork lists the configurations and histories that call for actions on the remote node.
+// remoteWork lists test configurations and histories that make the scheduler run actions on the remote node.
 var remoteWork = map[string]string{
 	"stay":         "primitive a op.monitor=10s\nlocation l a far 100\nran far a start",
 	"stop":         "primitive a meta.target-role=Stopped\nran far a start",
@@ -68,7 +69,7 @@ var remoteWork = map[string]string{
 		"ran far a migrate_to migrate_source=far migrate_target=n3\nran n3 a migrate_from migrate_source=far migrate_target=n3",
 }
 
-func TestActionsAreRoutedThroughTheHolderOfAMigratingConnection(t *testing.T) {
+func TestRemoteActionsUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
 	for stateName, state := range connectionStates {
 		for goalName, goal := range connectionGoals {
 			for workName, work := range remoteWork {
@@ -98,8 +99,9 @@ func TestActionsAreRoutedThroughTheHolderOfAMigratingConnection(t *testing.T) {
 	}
 }
 
-// routingFaults describes the actions on the node "far" whose router may not hold the connection when they run,
-// and the actions that wait for themselves. The holder is the node that is connected at first.
+// routingFaults checks a graph and returns a message for each problem. It reports ordering cycles, and actions on the
+// remote node "far" that are routed through a node that may not be connected at the time. The holder argument names
+// the initially connected node.
 func routingFaults(g *graph.Graph, holder string) (faults []string) {
 	waits := indirectInputs(g)
 	var changes []*graph.Action
@@ -156,7 +158,7 @@ func indirectInputs(g *graph.Graph) map[int]map[int]bool {
 	return waits
 }
 
-func TestGuestIsEmptiedThroughTheHolderOfItsMigratingConnection(t *testing.T) {
+func TestStopsOnGuestUseConnectedNodeWhileConnectionMigrates(t *testing.T) {
 	const guest = `option dc-version=2.1.5-quorate stonith-enabled=true
 node n2 transient.shutdown=1
 node n1 transient.shutdown=1

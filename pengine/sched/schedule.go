@@ -44,7 +44,7 @@ type Result struct {
 	// It is zero if there is no such time.
 	RecheckBy        time.Time
 	Errors, Warnings []string
-	// Blocks repeats those of the warnings which say that actions are blocked.
+	// Blocks is the subset of the warnings that report blocked actions.
 	Blocks []string
 	s      *scheduler
 }
@@ -54,7 +54,7 @@ func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	var noMigration []string
 	futile, stranded, withheld := futileActions{}, strandedTasks{}, withheldActions{}
-	// The loop ends because it repeats only after it finds a new node, resource or action that needs
+	// This loop always terminates, because each repetition requires a newly found node, resource or action that needs
 	// special handling.
 	for {
 		s, err := runStages(in, set, noMigration, futile, stranded, withheld)

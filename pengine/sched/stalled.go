@@ -161,10 +161,9 @@ func (f causeFinder) causeOfOmission(a *action) string {
 	return ""
 }
 
-// ownObstacle checks whether the state of the action's own resource or node keeps the action out of the
-// graph. If so, found is true, and cause describes that state. The cause is empty if the state deserves
-// no warning: it is intended or temporary, or it is a loss of quorum, which the cluster status already
-// shows.
+// ownObstacle checks whether an action cannot run because of the state of its own resource or node. If so, found is
+// true, and cause describes that state for a warning. The cause is empty if no warning is needed. That applies to
+// intended or temporary states, and to a loss of quorum, which the cluster status already shows.
 func (a *action) ownObstacle() (cause string, found bool) {
 	r, n := a.rsc, a.node
 	if !r.isVariant(status.Primitive) {

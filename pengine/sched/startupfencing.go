@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// probeBeforeStartupFencing makes the fencing of a remote node whose history was lost wait for the probes of its
-// connection. A connection that was in maintenance outlives a restart of the stack. A probe that finds it aborts the
-// transition, and the node is then probed instead of fenced. If no probe finds it, the fencing goes ahead.
+// probeBeforeStartupFencing handles a remote node that is to be fenced because its history was lost. It delays the
+// fencing until the node's connection resource has been probed, because a connection in maintenance survives a
+// restart of the cluster software. If a probe finds the connection active, the transition is aborted, and the node is
+// probed instead of fenced. Otherwise the fencing goes ahead.
 func (s *scheduler) probeBeforeStartupFencing() {
 	for _, n := range s.nodes {
 		f := s.fencingOf(n)
@@ -26,10 +27,10 @@ func (s *scheduler) probeBeforeStartupFencing() {
 	}
 }
 
-// postponeStartupFencing removes the fencing of a remote node whose history was lost, if no cluster node is available to
-// connect it and no action has to wait for the fencing. That happens if the cluster starts with all nodes in standby, or
-// is stopped right after its start. Nothing suggests that the remote node is faulty, and it will be probed once it is
-// connected. It stays unclean until then.
+// postponeStartupFencing postpones the fencing of a remote node whose history was lost. It does so if no cluster node
+// is available to connect to the remote node, and no resource action waits for the fencing. For example, the cluster
+// may have started with all nodes in standby, or may be stopping right after its start. Nothing then suggests that
+// the remote node is faulty, so it just stays unclean until it can be connected and probed.
 func (s *scheduler) postponeStartupFencing() {
 	if slices.ContainsFunc(s.nodes, func(n *node) bool { return !n.Remote && isAvailable(n) }) {
 		return
@@ -47,8 +48,9 @@ func (s *scheduler) postponeStartupFencing() {
 	}
 }
 
-// bypassFencing orders the successors of a postponed fencing after the fencings that precede it. Without concurrent
-// fencing, they form a chain that ends with the DC's shutdown, and an optional action would break that chain.
+// bypassFencing preserves the order of the remaining fencing actions when f is postponed. If concurrent fencing is
+// disabled, the fencing actions form a chain that ends with the DC's shutdown. Dropping f would break the chain, so
+// this function links the actions before f directly to those after it.
 func bypassFencing(f *action) {
 	for _, in := range f.before {
 		for _, out := range f.after {

@@ -35,7 +35,7 @@ const (
 	fencingOfFar = "stonith-far-reboot@far"
 )
 
-func TestRemoteNodeIsNotFencedWhileNoNodeCanConnectIt(t *testing.T) {
+func TestRemoteNodeFencingIsPostponedWhileNoClusterNodeIsAvailable(t *testing.T) {
 	for name, c := range map[string]struct{ nodeState, history string }{
 		"standby":                      {"attr.standby=on", ""},
 		"shutdown":                     {shuttingDown, ""},
@@ -61,7 +61,8 @@ func TestUnreachableRemoteNodeIsFencedAfterColdStart(t *testing.T) {
 	}
 }
 
-// Without concurrent fencing, each fencing is ordered only after the previous one, and the DC's shutdown only after the last.
+// If concurrent fencing is disabled, fencing actions run one after another, followed by the DC's shutdown. That order
+// must be kept when one fencing in the sequence is postponed.
 func TestPostponedFencingLeavesTheOtherFencingsInOrder(t *testing.T) {
 	const serial, first = "option concurrent-fencing=false\nnode a lost\n", "stonith-a-reboot@a"
 	w := afterColdStart(t, shuttingDown, serial)

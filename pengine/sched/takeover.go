@@ -11,8 +11,8 @@ import "slices"
 // demoted the prerequisite while it was isolated. Reconnecting updates the history, and any change
 // aborts the transition.
 //
-// Pacemaker does not wait. For compatibility, the orderings are omitted for a CIB that comes from
-// Pacemaker.
+// Pacemaker does not wait for the remote node to be reconnected. For compatibility, the orderings are omitted for a
+// CIB that comes from Pacemaker.
 func (s *scheduler) awaitRemotePrerequisites() {
 	connects := s.connectionStartsByResource()
 	if len(connects) == 0 || !s.c.IsRunByQuorate() {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Another site starts the resources of a revoked ticket, so a node that is out of reach must not keep them running here.
+// When a ticket is revoked, its resources must be stopped or demoted even if a dependent may be running on an
+// unreachable node. Another site is about to take those resources over.
 func TestUnreachableNodeDoesNotDelayTicketLoss(t *testing.T) {
 	const dependent = "clone b\n  primitive bp\nlocation l c n3 -INFINITY\ngranted T true\n"
 	for kind, tc := range map[string]struct{ config, step string }{

@@ -169,8 +169,8 @@ type ResourceTrace struct {
 	// Unplaced is the reason why the scheduler withdrew the resource's node assignment. It is nil
 	// if no assignment was withdrawn.
 	Unplaced *Cause
-	// Stalled reports that the graph contains a start, stop, promotion or demotion of the resource that
-	// never runs, because it waits for a missing action or is part of a cycle.
+	// Stalled is true if the graph contains a start, stop, promotion or demotion of this resource that can never run.
+	// The action either waits for a missing action or is part of a cycle.
 	Stalled bool
 }
 

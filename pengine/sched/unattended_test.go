@@ -45,7 +45,8 @@ ran n2 w start
 	}
 }
 
-// The remote node "far" was emptied except for an unmanaged resource, and is about to be connected again.
+// The disconnected remote node "far" runs only an unmanaged resource, and is about to be reconnected. A resource that
+// prefers "far" must not move there yet, so its dependent must keep running.
 func TestNothingMovesToDisconnectedNodeWithUnmanagedResource(t *testing.T) {
 	const config = `primitive far ocf:pacemaker:remote
 primitive p meta.is-managed=false

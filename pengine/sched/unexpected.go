@@ -5,9 +5,9 @@ package sched
 
 import "slices"
 
-// With multiple-active=stop_unexpected, the copy on the assigned node gets no stop, and its start is a pseudo action.
-// That is safe only if the copy can really keep running. This file finds the other cases, in which the resource is
-// stopped everywhere and started again. Pacemaker does not make this distinction.
+// With multiple-active=stop_unexpected, a resource that is active on several nodes keeps running on its assigned node
+// and is stopped on the others. This file detects when the resource cannot safely keep running on the assigned node
+// either. It is then stopped everywhere and started again. Pacemaker does not check for this.
 
 // mayKeepExpectedCopy reports whether the resource runs on its assigned node and does not have to stop there.
 func (r *rsc) mayKeepExpectedCopy() bool {
@@ -18,8 +18,8 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 	return r.activeOn(r.node()) && !mustStop && !slices.Contains(r.s.noMigration, r.ID)
 }
 
-// interruptedCopies returns the IDs of the resources that stop_unexpected wrongly leaves running in the finished
-// graph. Each of them has to stop, because a resource that it depends on stops or restarts.
+// interruptedCopies checks the resources that multiple-active=stop_unexpected leaves running in the finished graph.
+// It returns the IDs of those that must stop after all, because one of their prerequisites stops or restarts.
 func (s *scheduler) interruptedCopies() []string {
 	var ids []string
 	for _, a := range s.actions {
@@ -33,9 +33,9 @@ func (s *scheduler) interruptedCopies() []string {
 	return ids
 }
 
-// followsRealStart reports whether a mandatory ordering makes the resource, or one of its ancestors, restart on node
-// n because another resource starts or is promoted. It ignores the pseudo start of a resource that stop_unexpected
-// keeps running.
+// followsRealStart reports whether the resource or one of its ancestors must restart on node n because a mandatory
+// prerequisite is started or promoted. A prerequisite that keeps running under multiple-active=stop_unexpected does
+// not count, because its start is only a pseudo action.
 func (r *rsc) followsRealStart(n *node) bool {
 	for _, start := range r.findTask(taskStart, nil, false) {
 		if slices.ContainsFunc(start.before, func(in *orderingEdge) bool {

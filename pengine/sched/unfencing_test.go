@@ -43,7 +43,7 @@ primitive app
 	return root
 }
 
-func TestOnlyParametersOfUnfencingDeviceRestartResources(t *testing.T) {
+func TestFenceDeviceChangeRestartsResourcesOnlyIfItAffectsUnfencing(t *testing.T) {
 	for name, c := range map[string]struct {
 		change   func(root *etree.Element)
 		restarts bool
@@ -72,8 +72,9 @@ func TestOnlyParametersOfUnfencingDeviceRestartResources(t *testing.T) {
 	}
 }
 
-// Another device, such as a power switch, can complete an unfencing while the storage device is disabled.
-func TestUnfencingDoesNotCoverDisabledDevice(t *testing.T) {
+// A node was unfenced by a power switch alone, while the storage fence device was disabled. Once the storage device
+// is enabled, the node must be unfenced again.
+func TestEnablingUnfencingDeviceUnfencesNodeAgain(t *testing.T) {
 	root := unfencedNode(t, storageDevice+" meta.target-role=Stopped")
 	setValue(root, "disk-meta-target-role", "Started")
 	if steps := stackSteps(afterResults(t, root).Result.Graph); !slices.Contains(steps, "stop app on n1") {
@@ -81,7 +82,7 @@ func TestUnfencingDoesNotCoverDisabledDevice(t *testing.T) {
 	}
 }
 
-// The unfencing may fail, so an instance is not demoted in favor of a node that is still waiting for it.
+// The promoted role must not move to a node until that node has been unfenced, because the unfencing may fail.
 func TestPromotedRoleMovesOnlyToUnfencedNode(t *testing.T) {
 	for unfenced, moves := range map[string]bool{"0": false, "1": true} {
 		root, err := terse.CIB(`option dc-version=2.1.5-quorate
@@ -100,7 +101,8 @@ node n2 transient.unfenced=` + unfenced + " transient.master-db=100\n" + storage
 	}
 }
 
-// The stop of "base" waits for the probe of its dependent, and the unfencing waits for that stop.
+// A node's unfencing waits for a resource to stop, and that stop waits for the probe of a dependent resource. The
+// probe must not in turn wait for the unfencing, or the transition would deadlock.
 func TestUnprobedDependentDoesNotBlockUnfencing(t *testing.T) {
 	root, err := terse.CIB(`option dc-version=2.1.5-quorate
 node n1

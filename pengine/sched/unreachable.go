@@ -12,8 +12,8 @@ import (
 // This file enforces mandatory orderings that involve a resource on an unreachable node. Such a resource
 // keeps running until the node has been fenced, so other actions have to wait for the fencing.
 //
-// Pacemaker does not wait in these cases. For compatibility, the orderings in this file are omitted for
-// a CIB that comes from Pacemaker.
+// Pacemaker does not wait for the fencing of the unreachable node. For compatibility, the orderings in this file are
+// omitted for a CIB that comes from Pacemaker.
 
 // fencingOf returns the action that fences a node, or nil if there is none.
 func (s *scheduler) fencingOf(n *node) *action {
@@ -84,9 +84,9 @@ func (s *scheduler) awaitHiddenDependents() {
 	}
 }
 
-// proofsOfStateOn returns the actions in the graph that will establish whether a primitive is running
-// on a node. Examples are a probe and the fencing of the node. It returns nil if the state is already
-// known or if the graph has no such action. A cluster node can hide only the resources that it has listed.
+// proofsOfStateOn returns the actions in the graph that will establish whether a primitive is running on a node.
+// Examples are a probe and the fencing of the node. It returns nil if the graph has none, or if the state is already
+// known. On a cluster node, the state counts as known unless the node has reported the resource as possibly active.
 func (r *rsc) proofsOfStateOn(n *node) []*action {
 	if r.knownOn(n) || n.Remote && !r.mayBeActiveOn(n) || !n.Remote && !r.isReportedBy(n) {
 		return nil

@@ -14,8 +14,8 @@ import (
 // ignored. Whether the probe or demotion can run is known only once the graph is finished. The finished
 // graph is therefore checked, and the scheduler runs again without the unsafe actions.
 //
-// Pacemaker runs those actions. For compatibility, they are not blocked for a CIB that comes from
-// Pacemaker.
+// Pacemaker does not block actions because of an unrunnable probe or demotion on these nodes. For compatibility, this
+// file blocks nothing for a CIB that comes from Pacemaker.
 
 // withheldActions maps each action that must not run to a warning that explains the reason.
 type withheldActions map[placedKey]string
@@ -47,8 +47,8 @@ func (s *scheduler) withholdActions() {
 	}
 }
 
-// updateWithheldActions withholds the actions of the finished graph that are unsafe because a remote or guest
-// node stays out of reach. It reports whether there were any, in which case the stages have to run again.
+// updateWithheldActions checks the finished graph for actions that are unsafe because a remote or guest node stays
+// unreachable, and blocks them. It reports whether it found any, in which case the scheduler must run another round.
 func (s *scheduler) updateWithheldActions() bool {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return false
@@ -73,8 +73,8 @@ func (s *scheduler) updateWithheldActions() bool {
 	return len(s.withheld) > before
 }
 
-// withhold keeps actions out of the next round's graph. If one of them would have ended a promoted role, no other
-// instance of that clone is promoted.
+// The withhold method keeps actions out of the graph in the next scheduling round. If it blocks the demotion of a
+// clone instance (or the stop after a failed demotion), it also blocks the promotion of the clone's other instances.
 func (s *scheduler) withhold(actions []*action, warning string) {
 	for _, a := range actions {
 		if a.is(inGraph) && !a.is(pseudo) && !a.is(optional) {
@@ -139,8 +139,9 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 		return nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
-	// For a node in maintenance, the block replaces a fencing. It therefore covers the resources that are never probed
-	// there, and also the banned ones, because a ban stops nothing during maintenance.
+	// A node in maintenance is not fenced, so blocking its resources is the only protection. Therefore also block
+	// resources that are never probed on the node. Block those that are banned from it too, because a ban does not
+	// stop a resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
@@ -166,10 +167,9 @@ func (r *rsc) conflictsOfHidden() []*action {
 	return r.activations()
 }
 
-// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. These
-// normally include the stops of r's prerequisites. Those stops are allowed if the cluster has no
-// quorum, or if r or the node is unmanaged, because they would also run if r were known to be active
-// there.
+// withholdWhileHiddenOn blocks the actions that would be unsafe if r were running on node n. Normally it also keeps
+// r's prerequisites from stopping. It lets them stop if the cluster has no quorum, or if r or the node is unmanaged.
+// In those cases, they would stop even if r were known to be active.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	s := r.s
 	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"

@@ -5,11 +5,11 @@ package sched_test
 
 import "testing"
 
-// The tests in this file concern a remote node that has no node_state. If it has this entry, it was connected before
-// the status section was lost.
+// The tests in this file use a remote node that has no node_state. entryOfFar is that node's entry in the nodes
+// section. Its presence shows that the node had been connected before the status section was lost.
 const entryOfFar = `xml nodes <node id="far" uname="far" type="remote"/>` + "\n"
 
-func TestNewRemoteNodeIsNotFencedIfItsConnectionMayNotStart(t *testing.T) {
+func TestNewRemoteNodeWithDisabledConnectionIsNotFenced(t *testing.T) {
 	const service = "primitive p\nlocation home p n1 100\n"
 	for name, connection := range map[string]string{
 		"disabled": "primitive far ocf:pacemaker:remote meta.target-role=Stopped\n",

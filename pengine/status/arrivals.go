@@ -5,15 +5,16 @@ package status
 
 import "slices"
 
-// An arrival is a live migration that lacks only the stop on its source.
+// An arrival is a live migration that has succeeded but still needs the cleanup stop on its source node.
 type arrival struct {
 	r              *Resource // the resource that received the source's history
 	source, target *Node
 }
 
-// assignSourceStops gives the final stop of each migration to the clone instance that has migrated. The histories of an
-// anonymous clone are matched to its instances node by node, so those of the source and the target may have gone to
-// different instances. The migrated instance could then move back to its source while the stop is running there.
+// assignSourceStops makes sure that the cleanup stop on a migration's source belongs to the clone instance that has
+// migrated. In an anonymous clone, each node's history is matched to an instance separately, so the stop may have
+// gone to another instance. The migrated instance could then move back to the source while the stop is still running
+// there.
 func (c *Cluster) assignSourceStops() {
 	for _, a := range c.arrivals {
 		clone := a.r.Top(false)

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A monitor that has failed has two history entries. Its regular entry is deleted or overwritten when the monitor is
-// canceled, but the failure stays. The failure must then say that the monitor no longer runs, and whether the monitor
-// had succeeded again.
+// A failed monitor has two history entries: a regular entry and a failure entry. Canceling the monitor deletes or
+// overwrites the regular entry. The failure entry must then record that the monitor was canceled, and whether it had
+// succeeded again after the failure.
 
 // MarkCanceled notes in the failure entry of a monitor that the monitor no longer runs. The recovered argument is true
 // if the monitor has succeeded since the failure.
@@ -27,8 +27,8 @@ func MarkCanceled(failure *etree.Element, recovered bool) {
 // IsCanceled reports whether a history entry is the failure of a monitor that no longer runs.
 func IsCanceled(op *etree.Element) bool { return namesItself(op, canceledAttr) }
 
-// namesItself reports whether an attribute of a failure entry holds the ID of that failure. Any other value was left
-// behind by an earlier failure.
+// namesItself reports whether the given attribute of a failure entry holds that entry's own failure ID. If it holds
+// another ID, the attribute is a stale leftover from an earlier failure.
 func namesItself(failure *etree.Element, attr string) bool {
 	id := document.Get(failure, attr)
 	return id != "" && id == failureID(failure)

@@ -182,8 +182,9 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	return c, nil
 }
 
-// privateCopy copies the parts of a CIB that unpacking may modify. The status section, which can be
-// much larger than the rest, is shared instead, unless its history is needed and has unreliable parents.
+// privateCopy copies the parts of a CIB that unpacking may modify. The status section can be very large, so it is
+// normally shared with the original. It is copied only if the caller needs the operation history and the section's
+// parent pointers are wrong (see [hasReliableParents]).
 func privateCopy(root *etree.Element, needsHistory bool) *etree.Element {
 	cp := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
@@ -198,8 +199,9 @@ func privateCopy(root *etree.Element, needsHistory bool) *etree.Element {
 	return cp
 }
 
-// hasReliableParents reports whether all descendants of e know their parents. They may not in a document that was
-// built with a [document.Draft], as in the daemons. Unpacking finds the other entries of a history through the parent.
+// hasReliableParents reports whether all descendants of e have correct parent pointers. Unpacking needs those
+// pointers to get from a history entry to its siblings. They can be wrong in a document that was built with a
+// [document.Draft], as the daemons' documents are.
 func hasReliableParents(e *etree.Element) bool {
 	return !slices.ContainsFunc(e.Child, func(t etree.Token) bool {
 		child, isElement := t.(*etree.Element)

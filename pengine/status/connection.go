@@ -62,8 +62,8 @@ func (c *Cluster) IsReaddressed(n *Node) bool {
 // maintenance and left resources running. This lasts as long as the node named in [ReleasedByAttr]
 // stays in maintenance, and keeps the remote node from being fenced because of those resources.
 //
-// A remote node without active resources does not need this protection. A guest node always does,
-// because it would be restarted if its connection failed to start.
+// Maintenance is extended for a remote node only if the node has active resources. It is always extended for a guest
+// node, because the guest would be restarted if its connection failed to start.
 func (c *Cluster) extendHolderMaintenance() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(document.Child(state, "lrm"), ReleasedByAttr)
@@ -84,9 +84,10 @@ func (c *Cluster) extendHolderMaintenance() {
 	}
 }
 
-// ConnectedNode returns the cluster node that can forward actions through a connection resource, or nil. In the middle
-// of a migration, or after a failed one, the resource counts as active on two nodes, but neither is connected. A failed
-// monitor makes no difference, because the node then connects again for the next action.
+// ConnectedNode returns the cluster node that can forward actions through a connection resource, or nil. It returns
+// nil during a migration and after a failed one: the resource then counts as active on two nodes, but neither is
+// connected. A node whose monitor of the connection has failed still counts as connected, because it reconnects for
+// the next action.
 func (c *Cluster) ConnectedNode(conn *Resource) *Node {
 	for _, n := range conn.ActiveOn {
 		ops, start, stop := SortedHistory(c.History(n.Name, conn.ID))
@@ -108,8 +109,8 @@ func leavesDisconnected(op *etree.Element) bool {
 	return false
 }
 
-// lostMigrationTarget reports whether a remote node's connection needs recovery only because the
-// target of its migration was lost. No attempt to reach the remote node has failed in that case.
+// lostMigrationTarget reports whether a remote connection needs recovery only because it was migrating to a cluster
+// node that has been lost. In that case, nothing suggests that the remote node itself is unreachable.
 func (c *Cluster) lostMigrationTarget(n *Node) bool {
 	conn := n.Connection
 	if !n.RemoteInUse || !conn.Is(Failed|Managed) {

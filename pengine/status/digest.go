@@ -179,9 +179,9 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 
 // CompareDigest compares the parameters of a history entry with the configured ones.
 //
-// Like Pacemaker, it computes an operation's digests only once, for the first history entry that it
-// sees, and caches them. This has two effects on later entries of the same operation. Their lists of
-// excluded parameters are ignored. Their restart digests are also ignored if the first entry had none.
+// Like Pacemaker, CompareDigest computes an operation's digests for the first history entry that it sees, and reuses
+// them for later entries of the same operation. As a result, a later entry's own lists of excluded parameters are
+// ignored. A later entry's restart digest is also ignored if the first entry had none.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

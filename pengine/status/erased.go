@@ -46,9 +46,10 @@ func isPendingEntry(op *etree.Element) bool {
 	return ExecStatus(intAttr(op, "op-status", 0)) == ExecPending
 }
 
-// IsConfigured reports whether an ID from a node's history names a primitive that can be probed on that node. The
-// argument remote is true for a remote or guest node. It is not enough that the ID occurs in the configuration: a group
-// may have taken it, and the instances of a globally unique clone exist only up to clone-max.
+// IsConfigured reports whether an ID from a node's history names a configured primitive that can be probed on that
+// node. The argument remote is true for a remote or guest node. The result can be false even if the configuration
+// contains the ID. For example, the ID may now belong to a group, or to a globally unique clone instance beyond
+// clone-max.
 func (c *Cluster) IsConfigured(historyID string, remote bool) bool {
 	r := c.FindResource(historyID, MatchExact)
 	if r == nil {
@@ -89,8 +90,9 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 // assumedHistory builds an lrm_resource element that shows a resource as started. It returns nil for
 // the connection to a remote node, because that node's state is tracked separately.
 //
-// For the connection to a guest node, the history also gets a failed monitor, which causes the guest to be fenced.
-// Such a connection may be broken: if it had been working, a refresh would not have erased its history.
+// If the resource is the connection to a guest node, the history also gets a failed monitor, so that the guest is
+// fenced. The connection is presumed to be broken, because a refresh does not erase the history of a working
+// connection.
 func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 	history := document.New("lrm_resource", "id", e.ID, "class", e.Class, "type", e.Type)
 	if e.Provider != "" {

@@ -74,8 +74,8 @@ func (h *entry) checkExpiry() bool {
 	return expired
 }
 
-// waitsForFencing reports whether this failure of a remote connection resource cannot expire yet,
-// because the remote node has to be fenced first. A node that is absent needs no fencing.
+// waitsForFencing reports whether this failure of a remote connection must not expire yet, because the remote node
+// has to be fenced first. It returns false if the node has already been fenced or has shut down.
 func (h *entry) waitsForFencing() bool {
 	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
 		return false
@@ -100,8 +100,8 @@ func (h *entry) wasRestarted() bool {
 // operation does not report the same result twice, so expiry would delete the only record of an ongoing
 // failure.
 //
-// Pacemaker lets such a failure expire. For compatibility, the result is always false for a CIB that
-// comes from Pacemaker.
+// Pacemaker lets a failure expire even if the operation is still failing. For compatibility, the result is always
+// false for a CIB that comes from Pacemaker.
 func (h *entry) isStillFailing() bool {
 	op := document.ChildWith(h.xml.Parent(), "lrm_rsc_op", "id", h.historyID()+"_last_failure_0")
 	if op == nil || h.r.Is(InMaintenance) || h.n.Maintenance || !h.c.IsRunByQuorate() {

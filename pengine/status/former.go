@@ -12,14 +12,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// This file handles a configuration change that gives the name of a running node to a different
-// container. The node's history then describes the old machine, and the new container's state says
-// nothing about those resources. The name therefore keeps referring to the old machine until no
-// resources run there. Only then does the change take effect. Likewise, a container's guest node gets a new
-// name only once the connection with the old name has stopped, because the guest accepts only one of them.
+// This file postpones configuration changes that reassign the name of a running remote or guest node to a different
+// container. The node's history describes the old machine, and the new container's state says nothing about the
+// resources on that machine. The name therefore keeps referring to the old machine until no resources run there.
 //
-// Pacemaker applies the change at once. For compatibility, the scheduler does the same for a CIB that
-// comes from Pacemaker.
+// Renaming a container's guest node is postponed too, until the connection with the old name has stopped. The reason
+// is that a guest accepts only one of the two connections at a time.
+//
+// Pacemaker applies a change of a guest's name or container at once. For compatibility, this scheduler does the same
+// for a CIB that comes from Pacemaker.
 
 // isFormerMachineInUse reports whether the name that is configured for a container's guest node is
 // still in use by another guest or by a remote node. If so, the caller treats the old node as removed,

@@ -380,7 +380,8 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 		c.fenceLostNode(r, n)
 	}
 	if active && n.Maintenance && c.IsRunByQuorate() {
-		r.Clear(Managed) // Otherwise a failure would require a stop, and an offline node would be fenced for it.
+		// A managed resource would need a stop after a failure, which would get an offline node fenced.
+		r.Clear(Managed)
 	}
 	seen := onFail
 	if n.Unclean && !c.mayRevokeFencing(n) {
@@ -428,9 +429,9 @@ func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// mayRevokeFencing reports whether an unclean node is a remote node that the scheduler will reconnect instead of
-// fencing it, if it can. Failed resources on such a node still need recovery, because the node may never be fenced.
-// Pacemaker ignores those failures, so the result is always false for a CIB that comes from Pacemaker.
+// mayRevokeFencing reports whether n is an unclean remote node that might be reconnected instead of fenced. Its
+// failed resources then still need recovery, because the fencing may never happen. Pacemaker ignores failures on any
+// unclean node, so the result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) mayRevokeFencing(n *Node) bool {
 	return n.IsRemote() && !n.Seen && c.IsRunByQuorate()
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// InUseAttr is a permanent node attribute of a remote node. The controller sets it when it connects the node, and
-// deletes it once the node has no configured connection and is known to run nothing. The node's entry alone does not
-// show that resources may run there, because entries outlast removed nodes, and guest nodes can have them too.
+// InUseAttr is a permanent node attribute that marks a remote node as possibly running resources. The controller sets
+// it when it connects to the node. It deletes the attribute once the connection has been removed from the
+// configuration and the node is known to be idle. The node's entry in the nodes section cannot serve this purpose,
+// because removed nodes and guest nodes can have entries too.
 const InUseAttr = "remote-in-use"
 
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
@@ -25,8 +26,9 @@ func IsMarkedInUse(root *etree.Element, id string) bool {
 	return false
 }
 
-// IsAbandoned reports whether a remote node has lost both its connection resource and its history before it was emptied
-// or fenced. Any resource may be running there, and the node cannot be probed.
+// IsAbandoned reports whether the cluster has lost track of a remote node that was still in use: its connection
+// resource has been deleted, and its history is gone. Any resource may be running on the node, and the node cannot be
+// probed.
 func (c *Cluster) IsAbandoned(n *Node) bool {
 	return n.Connection == nil && n.HistoryLost(c) && IsMarkedInUse(c.Root, string(n.ID))
 }

@@ -280,9 +280,9 @@ func (h *entry) handleMigrateToSuccess() {
 		return
 	}
 	if t != nil && t.Online && h.isUnknownOn(target) {
-		// The resource has left the source, and its state on the target is unknown. Schedule a
-		// recovery. If the probe finds the resource on the target, that result aborts the transition
-		// before the recovery stops the resource.
+		// The resource has left the source, and its state on the target is unknown, so schedule a recovery. This does
+		// not disturb a resource that has arrived safely. The probe on the target would find it and abort the
+		// transition before the resource is stopped.
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
@@ -301,19 +301,22 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 }
 
-// isOnlyMigrating reports whether a resource counts as active only on the two nodes of a half-finished migration. It
-// then runs just once, so multiple-active does not apply. Pacemaker makes no such exception. For compatibility, the
-// result is always false for a CIB that comes from Pacemaker.
+// isOnlyMigrating reports whether a resource's only active nodes are the source and target of a half-finished
+// migration. Only one copy is really running in that case, so the multiple-active policy does not apply. Pacemaker
+// applies the policy anyway, so the result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) isOnlyMigrating(r *Resource) bool {
 	isThird := func(n *Node) bool { return n != r.MigrationSource && n != r.MigrationTarget }
 	return !slices.ContainsFunc(r.ActiveOn, isThird) && c.IsRunByQuorate()
 }
 
-// wasLostAfterMigration reports whether a resource's sorted history on an unclean node ends with a pending stop that
-// only cleans up after a successful migration. The stop has overwritten the entry of any start, so something else must
-// prove that the resource has not returned since. Either the stop and both halves of the migration belong to one
-// transition, or the resource has run on the target ever since. The latter proves nothing for a clone, whose instances
-// share one history, or for a resource that may start without waiting for a fencing.
+// wasLostAfterMigration reports whether an unclean node was lost during the cleanup stop that follows a successful
+// migration, so that the resource no longer runs there. The node's sorted history must end with that pending stop.
+//
+// A pending stop overwrites any earlier start in the history, so it could hide that the resource came back to the
+// node after migrating away. Either of two facts rules that out. The first is that the stop, the migrate_to and the
+// migrate_from all belong to one transition. The second is that the resource has been running on the target ever
+// since the migration. That second fact is not accepted for a clone, whose instances share one history, or for a
+// resource that may start without waiting for fencing.
 func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Element) bool {
 	if !n.Unclean || len(ops) == 0 {
 		return false
@@ -338,10 +341,10 @@ func (c *Cluster) wasLostAfterMigration(r *Resource, n *Node, ops []*etree.Eleme
 	return isExclusive && !hasChangeAfter(from, nil) && !hasChangeAfter(to, stop)
 }
 
-// leaveSource updates the source node after both migrate_to and migrate_from have succeeded. The source
-// normally still needs a stop, but only as a cleanup. If the source has shut down, it is not fenced for
-// that stop. Its history of the resource is deleted instead. Otherwise, erasing the target's history
-// would make the migration look unfinished.
+// leaveSource updates the source node after both migrate_to and migrate_from have succeeded. Normally the source
+// still needs a cleanup stop. If the source has shut down, the stop is skipped, so that the node is not fenced, and
+// the resource's history on the source is deleted. If that history were kept, the migration would look unfinished as
+// soon as the target's history was erased.
 func (h *entry) leaveSource() {
 	r, n := h.r, h.n
 	r.Role = RoleStopped
@@ -366,12 +369,12 @@ func (h *entry) isLatest() bool {
 	return true
 }
 
-// MayStillMigrate reports whether a migrate_to entry stands for a failed migration that can still bring the resource to
-// its target. That is possible until a later entry on the source shows the state of the resource there. A stop that is
-// pending or has failed does not, because the agent or a hypervisor may still be working. The entry may be nil.
+// MayStillMigrate reports whether a failed migrate_to could still move the resource to its target, because the agent
+// or a hypervisor may still be working on it. That remains possible until a later operation on the source establishes
+// the resource's state. A pending or failed stop is not enough. The migrate_to entry may be nil.
 //
-// The caller passes the <lrm_resource> element that holds the entry, because the elements of a controller's CIB have no
-// reliable parent (see [document.Draft]).
+// The history argument is the <lrm_resource> element that contains the entry. It must be passed explicitly, because
+// parent pointers are unreliable in the controller's CIB (see [document.Draft]).
 func MayStillMigrate(history, to *etree.Element) bool {
 	if to == nil || ExitCode(intAttr(to, "rc-code", 1)) == ExitOK {
 		return false

@@ -39,8 +39,9 @@ func (h *entry) isStopOfNeverActive() bool {
 // stopped there. The result is true if working nodes outnumber broken ones, or if there is exactly one
 // of each.
 //
-// After a reboot or a cold start, the history no longer shows that the resource ever ran. Without this
-// check, one broken node could then keep a service down although the other nodes are able to run it.
+// This check matters after a reboot or a cold start, when the history no longer shows that the resource ever ran. A
+// failed stop then does not normally cause fencing. Without the check, one broken node could keep the service down
+// even though the other nodes can run it.
 func (h *entry) isFaultOfFewNodes() bool {
 	id := document.ID(h.xml.Parent())
 	working, broken := 0, 0

@@ -50,7 +50,8 @@ type Node struct {
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
 	// have no history there. See [UnprobedAttr] and [activelist.Attr].
 	Unprobed []string
-	// removedUnprobed lists such resources if they are no longer configured.
+	// removedUnprobed lists the resources that may be active on the node, but have no history there and are no longer
+	// configured.
 	removedUnprobed []activelist.Entry
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.

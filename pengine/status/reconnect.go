@@ -105,12 +105,15 @@ func (c *Cluster) hasFailed(r *Resource) bool {
 	return false
 }
 
-// isPastConnectionFailure reports whether the entry is a failure of a remote connection that has been
-// started again since, on this node or on another one. With a reconnect_interval, such a failure would
-// otherwise cause the remote node to be fenced. It remains in the history if the reconnect_interval was
-// added later, if a member runs Quorate's first release, or if this node recorded it while it was isolated.
+// isPastConnectionFailure reports whether the entry is an obsolete failure of a remote connection, which has since
+// been restarted on some node. If reconnect_interval is set, the failure must be ignored, or the remote node would be
+// fenced.
 //
-// Failed starts and probes are left to expire, because they only keep the connection off this node.
+// An obsolete connection failure can remain in the history for three reasons: reconnect_interval was configured after
+// the failure, a member runs Quorate's first release, or the node recorded the failure while it was isolated.
+//
+// The result is false for failed starts and probes. They can simply expire, because their only effect is to keep the
+// connection off this node.
 func (h *entry) isPastConnectionFailure() bool {
 	c, r := h.c, h.r
 	if r.ReconnectMS == 0 || h.task == "start" || IsProbe(h.task, h.intervalMS) {
@@ -119,9 +122,10 @@ func (h *entry) isPastConnectionFailure() bool {
 	return h.wasRestarted() || c.IsRecordedStopped(r, h.n) && c.hasWorkingHolder(r)
 }
 
-// withoutFailuresOfDepartedHolder returns a connection's sorted history on node n without the entries before the last
-// stop. It removes them only if the connection has a reconnect_interval, and n has stopped the connection and shut
-// down. Nothing can clear a failure on such a node, so the failure would keep the connection stopped until n returns.
+// withoutFailuresOfDepartedHolder drops old failures from the sorted history of a remote connection on node n, by
+// removing the entries before the last stop. It does so only if the connection has a reconnect_interval, and n has
+// stopped the connection and shut down. Failures cannot be cleared on a node that is down, so they would keep the
+// connection stopped until n returns.
 func (c *Cluster) withoutFailuresOfDepartedHolder(r *Resource, n *Node, ops []*etree.Element) []*etree.Element {
 	if r.ReconnectMS == 0 || n.Online && !n.Pending || n.Unclean || !c.IsRunByQuorate() || !c.IsRecordedStopped(r, n) {
 		return ops
@@ -146,8 +150,8 @@ func (c *Cluster) hasLostConnectionToPeer(r *Resource, n *Node, ops []*etree.Ele
 	return false
 }
 
-// hasWorkingHolder reports whether a member holds a connection without a failure. For compatibility,
-// the result is always false for a CIB that comes from Pacemaker.
+// hasWorkingHolder reports whether a remote connection is running without a failure on some online node. For
+// compatibility, the result is always false for a CIB that comes from Pacemaker.
 func (c *Cluster) hasWorkingHolder(r *Resource) bool {
 	return c.IsRunByQuorate() && slices.ContainsFunc(c.Nodes, func(n *Node) bool {
 		return n.Online && !n.Unclean && c.holdsConnection(n, r)

@@ -24,9 +24,9 @@ const KindAttr = "kind"
 // ContainerAttr is an attribute of a guest node's node_state. It names the container that the node's history describes.
 const ContainerAttr = "container"
 
-// unpackRecordedRemotes creates the remote nodes that the status section still tracks, even if the
-// configuration no longer mentions them. Deleting a node from the configuration does not stop its
-// resources, so the node has to stay known until it was emptied or fenced and its connection is forgotten.
+// unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
+// Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until its
+// resources have stopped (or it has been fenced) and its connection's history has been deleted.
 func (c *Cluster) unpackRecordedRemotes() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name := document.Get(state, "uname")
@@ -39,9 +39,10 @@ func (c *Cluster) unpackRecordedRemotes() {
 	}
 }
 
-// unpackRecordedGuests creates the removed guest nodes that may still run resources, but whose connections have no
-// history left. A restart of a node's stack clears that history. Call it once the containers' histories are unpacked.
-// A guest whose container is neither configured nor in any history is down.
+// unpackRecordedGuests creates the guest nodes that are no longer configured but may still run resources. It handles
+// those whose connection has lost its history, as happens when the cluster software restarts on the host. A guest is
+// considered down, and is skipped, if its container appears in neither the configuration nor any history. Call this
+// function after the containers' histories have been unpacked.
 func (c *Cluster) unpackRecordedGuests() {
 	for state := range document.Children(c.statusXML, "node_state") {
 		name, container := document.Get(state, "uname"), document.Get(state, ContainerAttr)
@@ -89,10 +90,12 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
 //
-// Assigning resources before the node is connected is safe only on the first attempt to reach a new
-// node. If the node is powered off, the resources that prefer it stay stopped for as long as any
-// cluster node keeps trying to connect. A node with active resources counts as online nevertheless, because
-// they would otherwise be moved away. Healthy unmanaged resources stay where they are in any case.
+// Resources are normally assigned to an unconnected node only during the first attempt to reach a new node. If that
+// were done on every attempt and the node were powered off, the resources that prefer it would stay stopped for as
+// long as the cluster keeps trying.
+//
+// A node that already runs resources does not wait for its connection, because those resources would otherwise be
+// moved away. Healthy unmanaged resources are ignored here, since they never move.
 func (n *Node) AwaitsConnection() bool {
 	needsNode := func(r *Resource) bool { return r.Any(Managed | Failed) }
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && !slices.ContainsFunc(n.Running, needsNode)
@@ -115,9 +118,9 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil && c.IsRunByQuorate()
 }
 
-// IsUnknownInMaintenance reports whether n is a remote node that has no history, and which is in maintenance or has
-// an unmanaged connection. Such a node is not fenced, just as it would not be if its history were intact. It stays
-// unclean, and the scheduler blocks the resources that may be running there.
+// IsUnknownInMaintenance reports whether n is a remote node that has no history and is in maintenance. An unmanaged
+// connection counts as maintenance too. The maintenance protects the node from fencing, whether or not its history is
+// intact. The node stays unclean, and the scheduler blocks the resources that may be running there.
 func (c *Cluster) IsUnknownInMaintenance(n *Node) bool {
 	if !n.IsRemote() || !n.Unclean {
 		return false
@@ -137,9 +140,9 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 // the migrations whose target has yet to be probed, as space-separated RESOURCE=TARGET pairs.
 const UnprobedMigrationsAttr = "unprobed_migrations"
 
-// isOutdated reports whether a remote node's history may be wrong to show a resource as stopped. That
-// is the case if an interrupted migration may have brought the resource to the node since. The DC
-// normally deletes such a history, but cannot do so while the node is disconnected.
+// isOutdated reports whether a remote node's history shows a resource as stopped although an interrupted migration
+// may since have brought it there. The DC normally deletes the outdated history, but cannot do so while the node is
+// disconnected.
 func (c *Cluster) isOutdated(history *etree.Element, n *Node) bool {
 	if !n.RemoteInUse {
 		return false
@@ -176,8 +179,8 @@ func (n *Node) hasActiveHistory(c *Cluster) bool {
 // as a separate step because the container may be known only from another node's history: a bundle's
 // container and its connection can run on different nodes.
 //
-// Pacemaker makes the link only if it already knows the container when it reads the connection's
-// history.
+// Pacemaker links a removed connection to its container only if it already knows the container when it reads the
+// connection's history.
 func (c *Cluster) linkRemovedGuests() {
 	for _, n := range c.Nodes {
 		conn := n.Connection

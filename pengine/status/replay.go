@@ -11,9 +11,10 @@ import (
 
 // unpackOps updates a resource's state from its sorted history on one node. It returns the on-fail policy that applies.
 //
-// A monitor for the Stopped role does not replace a stop. It runs with the current parameters, so it misses an instance
-// that was started with others, as happens if they change while the resource is unmanaged. The resource therefore
-// counts as failed once it is managed again.
+// If a resource was started and never stopped, a monitor for the Stopped role is not accepted as proof that it has
+// stopped. The resource's parameters may have changed while it was unmanaged. The monitor uses the new parameters, so
+// it would miss an instance that still runs with the old ones. The resource therefore counts as failed once it is
+// managed again.
 func (c *Cluster) unpackOps(r *Resource, n *Node, ops []*etree.Element) OnFail {
 	var lastFailure *etree.Element
 	onFail := OnFailIgnore

@@ -22,11 +22,13 @@ const (
 	// SequenceAttr holds a history entry's sequence number, which shows the order in which entries
 	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
-	// RoleAttr holds the role that a clone instance may have had during an operation whose result does not show it: a
-	// reload, a simulated failure, a failed probe, or a pending or failed stop.
+	// RoleAttr records the role that a clone instance may have had during an operation. It is used if the operation's
+	// result does not reveal the role: for a reload, a simulated failure, a failed probe, or a pending or failed
+	// stop.
 	RoleAttr = "op-role"
-	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's
-	// operation began. The failure of a canceled monitor names itself if the monitor had succeeded again.
+	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's operation began. It
+	// has a second use in the failure entry of a canceled monitor. There, the entry's own failure ID means that the
+	// monitor succeeded again before it was canceled.
 	RecoveredAttr = "op-recovered"
 	// canceledAttr marks the failure of a monitor that no longer runs. It holds the ID of that failure.
 	canceledAttr = "op-canceled"

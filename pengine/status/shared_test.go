@@ -22,8 +22,9 @@ func withoutParents(e *etree.Element) *etree.Element {
 	return c
 }
 
-// The daemons and the watchers of the CIB keep documents that share elements with their earlier versions.
-func TestSharedDocumentIsReadLikeAnOrdinaryOne(t *testing.T) {
+// Unpack must give the same result for a document whose elements have no parent pointers. The daemons and CIB
+// watchers use documents like that, because they share elements between versions of the CIB.
+func TestUnpackWorksWithoutParentPointers(t *testing.T) {
 	node := func(id int, task string) string {
 		return fmt.Sprintf(`<node_state id="%d" uname="node%[1]d" in_ccm="true" crmd="online" join="member" expected="member">
 			<lrm id="%[1]d"><lrm_resources><lrm_resource id="vm" class="ocf" provider="pacemaker" type="Dummy">

@@ -71,8 +71,9 @@ func (c *Cluster) unpackStatus() {
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.
 // Such a node is exempt from startup fencing, even if its connection is disabled or banned.
 //
-// An unmanaged connection does not qualify, because the cluster would not have emptied the node before it lost its
-// records of that node. Pacemaker has no such exemption, so a CIB from Pacemaker needs a failed attempt to connect.
+// An unused remote node is always exempt from startup fencing once an attempt to connect has failed. Before that, its
+// connection must be managed. With an unmanaged connection, the cluster could have lost its records of the node
+// without stopping the resources there. For a CIB that comes from Pacemaker, only a failed attempt exempts the node.
 func (c *Cluster) isUnknownButUnused(n *Node) bool {
 	if !n.IsRemote() || !c.wasNeverUsed(n) {
 		return false

@@ -43,9 +43,11 @@ type UnfencingDigest struct {
 	Notes []string
 }
 
-// UnfencingDigest compares a fence device's parameters with those that were used to unfence the
-// node. A disabled device takes no part in an unfencing. It therefore never counts as changed, and its summaries match
-// no parameters, so that a node that is unfenced without the device is unfenced again once the device is enabled.
+// UnfencingDigest compares a fence device's parameters with those that were used to unfence the node.
+//
+// A disabled device is not used for unfencing, so it never counts as changed. Its digest summaries get a suffix that
+// keeps them from matching later. That way, a node that was unfenced without the device is unfenced again once the
+// device is enabled.
 func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	d := &UnfencingDigest{Digest: *c.digest(r, n, "stonith-on", 0, nil, true)}
 	agent := r.ID + ":" + r.Meta["type"] + ":"
@@ -54,7 +56,8 @@ func (c *Cluster) UnfencingDigest(r *Resource, n *Node) *UnfencingDigest {
 	all, has := n.Attrs["#digests-all"]
 	switch {
 	case r.Disabled() && c.IsRunByQuorate():
-		// An older release looks for the summary as a substring, so it sees no change.
+		// The suffix is compatible with older releases. They compare summaries by substring, so they detect no
+		// change.
 		d.Summary, d.SecureSummary = d.Summary+":disabled", d.SecureSummary+":disabled"
 	case !has:
 		d.Result = DigestUnknown
