@@ -114,9 +114,9 @@ func (j *job) enableMaintenance(ctx context.Context, node string) error {
 	return err
 }
 
-// awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk.
-// The setting prevents two problems. The old stack would stop the services when it shuts down. The
-// first node to start the new stack would fence the nodes that have not started it yet.
+// awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk. Without that
+// setting, the old stack would stop the services when it shuts down. Also, the first node to start the new stack
+// would fence the nodes that have not started it yet.
 func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
 	return retryUntilSuccess(ctx, func() error {
 		s, err := j.readStoredCIB(ctx, node, cibFile)

@@ -31,7 +31,7 @@ func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error 
 		}
 		return class.Call(ctx, call)
 	}
-	monitor := step{action: "monitor"} // the action that the cluster runs to start a fence device
+	monitor := step{action: "monitor"} // the cluster starts a fence device by running monitor
 	if !t.runSteps(ctx, monitor) {
 		return nil
 	}

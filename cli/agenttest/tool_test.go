@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// fakeAgent is a script that acts as both a resource agent and a fence agent. The file $s exists
-// while the resource is running or the node is off. Each test case inserts buggy code that runs
-// before the script's correct code.
+// fakeAgent is a script that acts as both a resource agent and a fence agent. It keeps its state in a file, which
+// exists while the resource is running or the fenced node is powered off. Each test case injects a bug by replacing
+// the word FAULT with its own code, which is tried before the correct code.
 const fakeAgent = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in

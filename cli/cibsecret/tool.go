@@ -226,9 +226,11 @@ func (c *invocation) unstash(ctx context.Context) error {
 	return c.removeSecret(ctx, "-p", c.key.Param, "-v", value)
 }
 
-// removeSecret changes the configuration with the given arguments of crm_resource, so that it no longer refers to the
-// secret, and then deletes the secret. In between, it waits for the cluster: the change may restart the resource, and
-// the stop runs with the old parameters, so it still needs the secret.
+// removeSecret removes a secret from the configuration, waits until the cluster is idle, and then deletes the secret
+// itself. It changes the configuration by running crm_resource with the given arguments.
+//
+// The wait is necessary because the change may restart the resource. The stop operation runs with the old parameters,
+// so it still needs the secret.
 func (c *invocation) removeSecret(ctx context.Context, change ...string) error {
 	if err := c.configure(ctx, change...); err != nil {
 		return err

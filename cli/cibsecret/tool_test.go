@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The stop that follows the change of a parameter runs with the old parameters, so it needs the secret.
+// The commands unstash and delete must keep the secret's file until the cluster is idle. Changing the parameter may
+// restart the resource, and the stop operation runs with the old parameters, including the secret.
 func TestSecretIsKeptUntilTheClusterIsIdle(t *testing.T) {
 	for _, verb := range []string{"unstash", "delete"} {
 		for _, waitResult := range []exit.Code{exit.OK, exit.Timeout} {

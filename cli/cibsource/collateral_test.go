@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// runOvertaken runs a command that must succeed, and returns the resulting CIB. The other requests, of which there may
-// be one, are applied between the command's query and its first write.
+// runOvertaken runs a command that must succeed, and returns the resulting CIB. The caller may pass one request that
+// simulates a concurrent client. That request is applied after the command has read the CIB and before its first
+// write.
 func runOvertaken(t *testing.T, store cib.Store, line, input string, others ...cib.Request) string {
 	t.Helper()
 	overtaken := &overtakenStore{Store: store, other: make(chan cib.Request, 1)}
@@ -40,7 +41,8 @@ func wantText(t *testing.T, text, kept, gone string) {
 	}
 }
 
-// An nvpair that refers to another one has no ID, and an update by ID has no name.
+// A command must change only what the user asked for, even if an ID or a name is missing. Deleting an nvpair that has
+// an id-ref instead of an ID must not delete other nvpairs. Updating an nvpair by ID alone must not erase its name.
 func TestCommandsLeaveOtherSettingsAlone(t *testing.T) {
 	const config = `<configuration><crm_config><cluster_property_set id="o"><nvpair id="m" name="maintenance-mode" value="on"/>` +
 		`</cluster_property_set></crm_config><nodes><node id="1" uname="node1"><instance_attributes id="n">` +
@@ -65,9 +67,9 @@ func TestUpdateByUnknownIDCreatesNoNamelessAttribute(t *testing.T) {
 	}
 }
 
-// Each command decides from its query that an element may be deleted. Another client then changes the element, so
-// that the reason no longer holds.
-func TestDeletionSparesElementThatWasChangedMeanwhile(t *testing.T) {
+// A command must not delete an element based on outdated information. For example, crm_resource reads the CIB and
+// finds an expired ban, but another client extends the ban before the deletion arrives. The ban must remain.
+func TestConcurrentlyChangedElementIsNotDeleted(t *testing.T) {
 	const content = `<configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
 		`<resources><primitive id="db" class="lsb" type="x"/></resources><constraints>` +
 		`<rsc_location id="cli-prefer-db" rsc="db" node="node1" score="INFINITY"/>` +
@@ -87,7 +89,8 @@ func TestDeletionSparesElementThatWasChangedMeanwhile(t *testing.T) {
 	}
 }
 
-// The commands that end a trial start over if another client changes the configuration first.
+// After "commit --confirm", the user either confirms the commit or undoes it. If another client changes the
+// configuration at the same time, both commands must retry and keep that client's change.
 func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	for _, line := range []string{"crm configure confirm", "crm -F configure undo"} {
 		t.Run(line, func(t *testing.T) {
@@ -111,7 +114,8 @@ func TestConfirmAndRollbackRetryAfterConcurrentWrite(t *testing.T) {
 	}
 }
 
-// A patchset with very many changes to one section is sent as a replacement of that section.
+// A large patchset must not overwrite another client's concurrent change. The risk exists because cibadmin converts a
+// very large number of changes to one section into a replacement of the whole section.
 func TestLargePatchKeepsConcurrentWrite(t *testing.T) {
 	var config, diff strings.Builder
 	for i := range 4600 {
@@ -122,6 +126,7 @@ func TestLargePatchKeepsConcurrentWrite(t *testing.T) {
 	patchset := `<diff format="2">` + diff.String() + "</diff>"
 	overtaken := &overtakenStore{Store: store, other: make(chan cib.Request, 1)}
 	overtaken.other <- cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(`<primitive id="concurrent" class="lsb" type="x"/>`)}
-	runOn(t, &startingDaemon{Store: overtaken, outdated: overtaken}, "cibadmin --patch -p", patchset) // it may be refused
+	// this first attempt may fail
+	runOn(t, &startingDaemon{Store: overtaken, outdated: overtaken}, "cibadmin --patch -p", patchset)
 	wantText(t, runOvertaken(t, store, "cibadmin --patch -p", patchset), "concurrent", `"r0"`)
 }

@@ -29,8 +29,8 @@ func (s *countingStore) Do(ctx context.Context, req cib.Request) (cib.Result, er
 // have been written without quorum or may not be on disk yet, and only an acknowledged write makes it
 // safe.
 //
-// A read-only command must not send a write. The write would make this node's possibly outdated
-// configuration win over those of the other nodes.
+// A read-only command must not send a write. This node's configuration may be outdated, and a write would make it
+// appear newer than those of the other nodes, so that it would replace them in a merge.
 func TestNoOpEditsSendEmptyWriteButQueriesDoNot(t *testing.T) {
 	const (
 		config = `<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">` +

@@ -63,13 +63,15 @@ func TestEditedDumpDoesNotRestoreClusterState(t *testing.T) {
 	}
 }
 
-func TestStatusOfDumpIsWrittenOnRequest(t *testing.T) {
+func TestStatusSectionOfDumpIsAppliedIfRequested(t *testing.T) {
 	store, dump := storeWithOutdatedDump(t)
 	result := runOvertaken(t, store, "cibadmin -p --modify --scope status", string(document.Compact(dump)))
 	wantText(t, result, `granted="true"`, `granted="false"`)
 }
 
-// A change to one attribute of the root element carries the values that all other attributes had in the dump.
+// Changing validate-with in an old dump of the CIB and applying the result must not restore the old DC or quorum
+// state. The risk exists because the request contains all attributes of the root element, with the values from the
+// dump.
 func TestSchemaChangeFromDumpKeepsClusterState(t *testing.T) {
 	for _, command := range []string{"--patch", "--modify"} {
 		t.Run(command, func(t *testing.T) {

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A watchedStore notes whether any request leaves the CIB without a certain text.
+// A watchedStore checks after each request that the CIB contains a given string, and records whether the string was
+// ever missing.
 type watchedStore struct {
 	cib.Store
 	text   string
@@ -27,8 +28,8 @@ func (s *watchedStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 	return res, err
 }
 
-// The scheduler runs after each write. If a write left the resource without a location preference,
-// the scheduler would stop the resource and move it to another node.
+// A move must replace the resource's cli-prefer constraint in a single write, because the scheduler runs after each
+// write. If the constraint were briefly missing, the scheduler would stop the resource and move it to another node.
 func TestMoveNeverLeavesResourceWithoutPreference(t *testing.T) {
 	const config = `<configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>` +
 		`<resources><primitive id="db" class="lsb" type="x"/></resources><constraints>` +

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The cluster would start the resources of the deleted node elsewhere, although they may still run there.
+// Deleting a lost node that has not been fenced requires confirmation. The node may still be running resources, and
+// after the deletion the cluster would start them on other nodes too.
 func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 	for expected, refuses := range map[string]bool{"member": true, "down": false} {
 		store := storeWith(t, `<configuration><nodes><node id="1" uname="node1"/></nodes></configuration><status>`+
@@ -20,7 +21,8 @@ func TestUnfencedNodeIsNotDeletedWithoutConfirmation(t *testing.T) {
 	}
 }
 
-// A node that stops its stack in maintenance mode is not unclean, but its services keep running.
+// Deleting a node that left the cluster in maintenance mode requires confirmation if the node had active services.
+// The node is not unclean, but its services are still running. Fence devices do not count as services.
 func TestNodeThatLeftServicesRunningIsNotDeletedWithoutConfirmation(t *testing.T) {
 	for agent, refuses := range map[string]bool{`class="lsb" type="web"`: true, `class="stonith" type="fence_pdu"`: false} {
 		store := storeWith(t, `<configuration><crm_config><cluster_property_set id="o">`+

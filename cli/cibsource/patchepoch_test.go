@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// The version of an edited dump differs from that of the live CIB only in num_updates. A patchset between the two must
-// still raise the epoch, because other clients rely on it to detect the change.
+// A patchset that changes the configuration must raise the epoch, because other clients use the epoch to detect
+// changes. This holds even if the patchset specifies the old epoch for its result, as it does when it is computed
+// from an edited dump of the CIB.
 func TestPatchThatChangesConfigurationRaisesEpoch(t *testing.T) {
 	store := storeWith(t, `<status><node_state id="1"/></status>`)
 	live, err := cibsource.Read(t.Context(), store)

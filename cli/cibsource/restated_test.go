@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A mergingStore behaves like a cibd in a partition without quorum. It answers from its outdated copy until the
-// first write, which arrives after the partitions have merged.
+// A mergingStore simulates a cibd whose partition lacks quorum and then rejoins the cluster. It answers queries from
+// an outdated copy of the CIB at first. From the first write onward, it uses the cluster's current CIB.
 type mergingStore struct {
 	cib.Store
 	outdated cib.Store
@@ -31,8 +31,10 @@ func (s *mergingStore) Do(ctx context.Context, req cib.Request) (cib.Result, err
 	return s.outdated.Do(ctx, req)
 }
 
-// The outdated copy already has the value that the command sets, but the other partition has changed that value.
-func TestEditThatMatchesOutdatedCopyTakesEffectAfterMerge(t *testing.T) {
+// A command must take effect even if it appears to change nothing. Here the node's outdated CIB already has
+// target-role=Stopped, but another partition has since changed it to Started. After the partitions merge, the value
+// must be Stopped.
+func TestNoOpEditOnOutdatedCIBTakesEffectAfterPartitionMerge(t *testing.T) {
 	const stopped = `<configuration><resources><primitive id="db" class="lsb" type="x"><meta_attributes id="m">` +
 		`<nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources></configuration>`
 	for _, line := range []string{"crm resource stop db", "crm -F configure set db.target-role Stopped"} {

@@ -23,8 +23,8 @@ func File(io *cli.IO) string {
 	return io.Env("CIB_file")
 }
 
-// RequireCluster returns an error if a file or a shadow copy is selected. A tool calls it before an action that only
-// the running cluster can perform, because the user expects to change nothing but the file.
+// RequireCluster returns an error if the user has selected a CIB file or a shadow copy. Tools call it before actions
+// that always affect the running cluster. A user who works on a file does not expect the cluster to change.
 func RequireCluster(io *cli.IO) error {
 	if file := File(io); file != "" {
 		return exit.Errorf(exit.UnimplementFeature, "%s: this command acts on the running cluster, but %s is selected; "+

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// A commit replaces the whole configuration. It would undo every write that the shadow copy lacks.
+// A new shadow copy must contain all acknowledged writes, even if this node's CIB is outdated. Committing the copy
+// replaces the whole configuration, so any missing write would be lost.
 func TestShadowCopyContainsAcknowledgedWrites(t *testing.T) {
 	d := &startingDaemon{
 		Store:    storeWith(t, `<configuration><resources><primitive id="db" class="lsb" type="x"/></resources></configuration>`),

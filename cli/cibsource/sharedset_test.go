@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// A new nvpair in a shared set would also stop the other resource, or put the other node into standby.
+// A new setting must not be added to an attribute set that is shared through an id-ref. Otherwise stopping one
+// resource, or putting one node into standby, would affect all the others that use the set.
 func TestNewSettingStaysOutOfSharedSet(t *testing.T) {
 	const config = `<configuration><nodes><node id="1" uname="node1"><instance_attributes id="nodes-1">` +
 		`<nvpair id="r" name="rack" value="7"/></instance_attributes></node>` +

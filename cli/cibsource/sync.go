@@ -57,8 +57,8 @@ func ReadLatest(ctx context.Context, store cib.Store, client string) (*etree.Ele
 // calls Confirm if the CIB already has the requested state. That state may have been written without
 // quorum, and could be lost in a partition merge unless an acknowledged write follows it.
 //
-// [Sync] does not send this write, because read-only commands use Sync too. Merely reading an outdated
-// CIB would then make that CIB win over the other nodes' changes.
+// The empty write is not part of [Sync], because read-only commands call Sync too. Any write makes the local CIB
+// appear newer, so a mere query could cause an outdated CIB to overwrite the other nodes' changes in a merge.
 func Confirm(ctx context.Context, store cib.Store, client string) error {
 	return sendPatch(ctx, store, client, emptyPatch())
 }

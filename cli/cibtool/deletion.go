@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// ownerDeletionWarning returns a warning line for each element that a request will delete although its XPath
-// expression selects only an attribute, text or comment of that element. Pacemaker 2 also deletes the element, and
-// scripts may rely on that, so the request is not refused.
+// ownerDeletionWarning warns about deletions that remove more than the user may expect. If an XPath expression
+// selects an attribute, text or comment, the whole enclosing element is deleted. The result has one line for each
+// such element. These requests are allowed because Pacemaker 2 behaves the same way, and scripts may rely on that.
 func ownerDeletionWarning(ctx context.Context, store cib.Store, req cib.Request) string {
 	if req.XPath == "" || req.Op != cib.OpDelete && req.Op != cib.OpDeleteAll {
 		return ""

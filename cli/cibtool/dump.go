@@ -10,9 +10,12 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// withoutClusterState removes the state of the running cluster from a whole CIB that is about to be merged into the live
-// one. Such a document is normally an edited dump, whose status is outdated. Merging that status could hide a running
-// resource or grant a revoked ticket again. Other data is returned unchanged, and so is data for the status section.
+// withoutClusterState removes the status section and runtime attributes, such as dc-uuid, from a complete CIB that is
+// about to be merged into the live CIB. The input is normally an edited dump, so its status is outdated. Merging that
+// status could hide a running resource or grant a revoked ticket again.
+//
+// The input is returned unchanged if it is not a complete CIB, or if the user selected the status section with
+// --scope.
 func withoutClusterState(io *cli.IO, data []byte, scope string) []byte {
 	root, err := document.Parse(data)
 	path, _ := document.SectionPath(scope)

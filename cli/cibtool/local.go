@@ -14,10 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// attributeNode returns the node that a name on the command line stands for, or "" for the local node.
-// The names "", "auto" and "localhost" stand for the node on which the calling agent's resource runs,
-// according to the agent's environment. If the resource is in a bundle and has
-// container-attribute-target=host, they stand for the bundle's host instead.
+// attributeNode resolves a node name from the command line. It returns "" for the local node.
+//
+// The names "", "auto" and "localhost" are special. If a resource agent calls the tool, they mean the node that runs
+// the resource, which is read from the agent's environment. For a resource in a bundle with
+// container-attribute-target=host, they mean the bundle's host.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":

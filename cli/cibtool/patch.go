@@ -24,7 +24,7 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
 	}
 	var root *etree.Element
-	if onlyChangesNodeStates(diff) { // ReadLatest fails if a disk is full, and changes to node states must still work then
+	if onlyChangesNodeStates(diff) { // node state changes must work on a full disk, where ReadLatest fails
 		root, err = cibsource.Read(ctx, store)
 	} else {
 		root, err = cibsource.ReadLatest(ctx, store, "cibadmin")
@@ -52,8 +52,8 @@ func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte
 	return document.Compact(own), nil
 }
 
-// keepsEpochDespiteChange reports whether a patchset changes the configuration but names a target version with the
-// same epochs as its source. Other clients rely on the epoch to detect such a change.
+// keepsEpochDespiteChange reports whether a patchset changes the configuration without changing epoch or admin_epoch.
+// Other clients would miss the change, because they watch these version numbers.
 func keepsEpochDespiteChange(diff *etree.Element) bool {
 	fromAdmin, fromEpoch, _, hasSource := patch.Source(diff)
 	toAdmin, toEpoch, _, hasTarget := patch.Target(diff)
@@ -68,8 +68,9 @@ func keepsEpochDespiteChange(diff *etree.Element) bool {
 	return false
 }
 
-// deletesMore reports whether the converted patchset deletes an element that the original does not. It then recreates
-// that element from the copy that was read, which would undo a concurrent change.
+// deletesMore reports whether converting a patchset has added deletions to it. That happens when the conversion
+// deletes an element and recreates it from the CIB that the tool read earlier. Applying the converted patchset would
+// then overwrite any concurrent change to the element.
 func deletesMore(converted, original *etree.Element) bool {
 	asked := map[string]bool{}
 	for change := range document.Children(original, "change") {

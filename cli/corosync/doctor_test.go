@@ -27,9 +27,8 @@ func TestDoctorRecommendsTokenTimeout(t *testing.T) {
 			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "sufficient: at least 400 ms"},
 			"totem.token",
 		},
-		// The cluster has three nodes, and the third adds 100 ms to the timeout. To reach 2000 ms, the
-		// advice must therefore be totem.token=1900. In this case, corosync.conf does not set
-		// totem.token.
+		// To get a timeout of 2000 ms, the tool must recommend totem.token=1900, because the cluster's third node
+		// adds 100 ms to the configured value. In this test case, corosync.conf does not set totem.token.
 		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: at least 2000 ms", "Set totem.token to 1900 "}, "sufficient"},
 		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "sufficient"},
 		{

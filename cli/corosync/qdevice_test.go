@@ -151,7 +151,8 @@ func awaitDeviceVotes(t *testing.T, l *conformance.Lab) {
 			keys[c.Entry.Key] = c.Entry.Value
 		}
 	}
-	// The engine sets the keys while it handles an event. Wait until it has published the rest of the view.
+	// The messaging engine updates the cmap keys before it publishes the new quorum state. Call the engine once more
+	// to wait until it has done both.
 	if err := l.Nodes[1].Healthy(t.Context()); err != nil {
 		t.Fatal(err)
 	}

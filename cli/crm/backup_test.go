@@ -39,7 +39,7 @@ func TestLoadingTheOutputOfShowKeepsSecrets(t *testing.T) {
 	}
 }
 
-func TestMaskStandsOnlyForTheSameSetting(t *testing.T) {
+func TestMaskedSecretIsRestoredOnlyFromMatchingSetting(t *testing.T) {
 	const a, b = "primitive a ocf:test:svc ", "primitive b ocf:test:svc "
 	for _, c := range []struct{ file, command, want string }{ // the input is refused if want is ""
 		{file: a + "params rule #uname eq beta password=****** port=9", want: "eq beta password=two port=9"},

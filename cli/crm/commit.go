@@ -42,9 +42,9 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// Disable the automatic commit at the end of a script if this command has any option besides
-	// "force" and "replace". Do so before validating the options. Otherwise a mistyped --dry-run would
-	// fail here, and the script would then commit the changes when it ends.
+	// A script normally commits its pending changes when it ends. Turn that off if this command has any option
+	// besides "force" and "replace". This must happen before the options are validated, or a script with a mistyped
+	// --dry-run would end up committing its changes.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -87,9 +87,11 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// confirmEdits sends an empty write if the user ran editing commands that left the configuration
-// unchanged. [cibsource.Confirm] explains why the write is needed. The result is false if the session needs a
-// real commit instead, because it has changes or because the cluster now has other values than the edits gave.
+// confirmEdits sends an empty write if the user ran editing commands that left the configuration unchanged.
+// [cibsource.Confirm] explains why the write is needed.
+//
+// It returns false if a real commit is needed instead. That is the case if the session has changes, or if the
+// cluster's current values differ from those that the user entered.
 func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	s := sh.session
 	if s.conf.Changed() || !s.edited {
@@ -109,8 +111,8 @@ func (sh *shell) confirmEdits(ctx context.Context) (settled bool, err error) {
 	return settled, err
 }
 
-// confirmUnchanged sends an empty write, so that the cluster acknowledges the configuration in now. The write fails
-// with [exit.Old] if the cluster has another configuration. See [cibsource.Confirm].
+// confirmUnchanged sends an empty write, so that the cluster acknowledges the configuration in the given CIB. The
+// write fails with [exit.Old] if the configuration has changed since that CIB was read. See [cibsource.Confirm].
 func (sh *shell) confirmUnchanged(ctx context.Context, now *etree.Element) error {
 	diff := document.New("diff", "format", "2")
 	patch.IgnoreStatusVersion(diff, now)

@@ -353,7 +353,7 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	if !ok && sh.force {
 		return nil
 	}
-	if users := conf.TemplateUsers(id); len(users) > 0 { // they are deleted with the template
+	if users := conf.TemplateUsers(id); len(users) > 0 { // deleting a template also deletes the primitives that use it
 		for _, user := range sh.currentlyActive(ctx, users) {
 			if err := sh.removeOne(ctx, user, true, force); err != nil {
 				return err
@@ -385,8 +385,8 @@ func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := filterActive(now, conf, ids)
-	// If a resource has stopped since the session began, rebase so that its new target-role does not
-	// conflict.
+	// If a resource has stopped since the session began, someone may have changed its target-role. Rebase the session
+	// now, so that the commit does not report that change as a conflict.
 	if len(runs) < len(ran) {
 		sh.session.conf = tryRebase(conf, now)
 	}

@@ -124,8 +124,9 @@ func writeTemp(pattern, text string) (string, error) {
 	return f.Name(), nil
 }
 
-// parseEditedSelection parses the arguments of edit and filter. XML shows a resource together with its group or clone,
-// so the user may change or delete all of their members.
+// parseEditedSelection parses the arguments of the "edit" and "filter" commands. In XML mode, it extends the
+// selection to the enclosing groups and clones and all their members. The XML includes these objects, so the user can
+// change or delete them too.
 func (sh *shell) parseEditedSelection(args []string) (selection, error) {
 	c, err := sh.parseSelection(args)
 	if err == nil && c.xml {

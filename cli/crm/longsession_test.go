@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// Another client changes the configuration while a session is open. A later edit in the session must take effect,
-// even if it restores what the session read at its start.
+// An edit must take effect even if it only reverts another client's change. For example, a session reads value A,
+// another client changes it to B, and the user sets it to A in the session. After the commit, the value must be A.
 func TestEditTakesEffectAfterAnotherClientsChange(t *testing.T) {
 	for _, c := range []struct{ theirs, own, want string }{
 		{"set o.stonith-enabled no", "set o.stonith-enabled false", "stonith-enabled=false"},

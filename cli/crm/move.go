@@ -92,8 +92,8 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 	return node, lifetime, nil
 }
 
-// constraintsOfMove returns the constraints that a move has just written. It takes the configuration from before the
-// move.
+// constraintsOfMove returns the constraints that a move of the given resource has just written. The last argument is
+// the configuration from before the move, which is used to exclude older bans.
 func (sh *shell) constraintsOfMove(ctx context.Context, id string, before *config.Config) ([]*etree.Element, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {

@@ -25,7 +25,8 @@ func (w triggerWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// Another administrator adds or changes a constraint while the shell waits for the move.
+// When "move --once" finishes, it must remove only its own constraints. A constraint that another administrator adds
+// or changes during the move must remain.
 func TestMoveOnceRemovesOnlyItsOwnConstraints(t *testing.T) {
 	for _, tc := range []struct {
 		other []string

@@ -250,7 +250,7 @@ func fenceNode(ctx context.Context, sh *shell, args []string) error {
 	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
 		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
-	action := "--reboot" // the default also applies if the CIB is unavailable, which must not prevent a fencing
+	action := "--reboot" // the default; fencing must work even if the CIB cannot be read
 	if c, err := sh.loadCluster(ctx, false); err == nil && !strings.EqualFold(c.Options.FencingAction, "reboot") {
 		action = "--fence"
 	}

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// An edit gives a value that the session's copy already has, and the cluster has another value at the commit. This
-// happens if the copy was read without quorum. The commit must not succeed without that value.
-func TestCommitKeepsEditThatMatchedItsCopy(t *testing.T) {
+// A commit must not silently drop an edit that appeared to change nothing. Here the user sets a value that the
+// session's copy already has, but the cluster's value is different. This can happen if the copy was read without
+// quorum. The commit must fail or, if it is forced, write the user's value.
+func TestCommitDoesNotDropEditThatLookedLikeNoOp(t *testing.T) {
 	const (
 		theirs   = "set o.stonith-enabled no"
 		restated = "set o.stonith-enabled false"

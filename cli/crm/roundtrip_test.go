@@ -89,7 +89,8 @@ xml <clone id="k"><meta_attributes id="m"><!-- needs XML --></meta_attributes><m
 	}
 }
 
-// The user saves the configuration, adds a property to the file, and loads it again.
+// The user saves the configuration to a file, adds a cluster property, and loads the file again. This must not affect
+// the running resources.
 func TestLoadingASavedFileLeavesResourcesAlone(t *testing.T) {
 	const svc = "primitive a ocf:test:svc\n"
 	for name, c := range map[string]struct{ objects, keeps string }{

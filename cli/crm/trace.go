@@ -55,9 +55,9 @@ func untraceResource(ctx context.Context, sh *shell, args []string) error {
 	})
 }
 
-// changeOperations calls a function to change the operations that the arguments RESOURCE [OPERATION
-// [INTERVAL]] select, once for each primitive in the resource. The result goes through the normal
-// commit checks, because changing the parameters of a start operation restarts the resource.
+// changeOperations parses the arguments RESOURCE [OPERATION [INTERVAL]], calls the change callback for each primitive
+// in the resource, and commits the result. The normal commit checks apply, because changing the parameters of a start
+// operation restarts the resource.
 func (sh *shell) changeOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
 	name, interval := translateProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// orderedPair is a cluster in which b starts after a. Its verbs stand for the DC, further constraints and the history.
+// orderedPair is a format string for a CIB in which resource b starts after resource a. Its three arguments are the
+// DC's node ID, extra constraints and the operation history.
 const orderedPair = `<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid="%s"><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="v" name="dc-version" value="2.1.5-quorate"/>
 <nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>

@@ -112,10 +112,11 @@ func (k *invocation) printMatches(r *status.Resource) {
 	k.printProgress("")
 }
 
-// resourcesToChange returns the resources on which to set or delete an attribute. For a clone or its
-// child, the result is the child if the child already has the attribute, and the clone otherwise. The
-// result also includes each descendant whose own value would take precedence. With --force, it is only the
+// resourcesToChange returns the resources on which to set or delete an attribute. With --force, that is only the
 // given resource.
+//
+// Otherwise, an attribute of a cloned resource is changed on the clone, unless the clone's child already has the
+// attribute. Descendants that have their own value are included too, because that value would take precedence.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	hasValue := func(child *status.Resource) bool { // an inherited value can be overridden, but not deleted
@@ -159,8 +160,8 @@ func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []
 	return out
 }
 
-// configuredMeta returns the value that a resource's unconditional sets, or those of its template, give to the meta
-// attribute named on the command line.
+// configuredMeta returns a resource's value for the meta attribute named on the command line. The value may come from
+// the resource's template. Attribute sets with rules are ignored.
 func (k *invocation) configuredMeta(r *status.Resource) string {
 	_, nv := rule.PrecedenceOf(k.root, k.configXML(r), "meta_attributes").Unconditional().Source(k.o.arg)
 	return document.Get(nv, "value")
@@ -254,7 +255,7 @@ func (c *attributeUpdate) set(list []*status.Resource) error {
 	return nil
 }
 
-// A pairPlace identifies the nvpair that an update of a resource's attribute writes.
+// A pairPlace identifies the nvpair to write when a resource's attribute is updated.
 type pairPlace struct {
 	owner     *etree.Element // the resource's element
 	setID, id string
@@ -339,7 +340,8 @@ func (k *invocation) deleteParameter() error {
 			return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 		}
 		for _, nv := range found {
-			// The name is needed because an nvpair with an id-ref has no ID, so its path also matches its siblings.
+			// Add the nvpair's name to the XPath. An nvpair with an id-ref has no ID, so its path alone would also
+			// match its siblings.
 			path := document.Path(nv) + "[@name=" + xpath.Literal(k.o.arg) + "]"
 			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: path}); err != nil {
 				return err

@@ -60,8 +60,9 @@ func (k *invocation) move() error {
 	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing a ban
 		return err
 	}
-	// Lift a ban from the destination first, and then replace the existing preference in one write. The scheduler
-	// runs after each write, and could move the resource elsewhere if it saw no preference.
+	// Remove any ban on the destination node, but do not remove the cli-prefer constraint. That constraint is
+	// replaced in a single write below. The scheduler runs after each write, and could move the resource to the wrong
+	// node if the constraint were briefly missing.
 	if err := k.removeCLIConstraints(k.n, false); err != nil {
 		return err
 	}
@@ -151,7 +152,7 @@ func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs
 			return err
 		}
 		rule := document.Add(loc, "rule", "id", ids.rule, "score", score, "boolean-op", "and")
-		if k.o.promoted { // The scheduler ignores the role of a constraint that has a rule.
+		if k.o.promoted { // the role must be on the rule; the scheduler ignores it on the enclosing constraint
 			document.Set(rule, "role", role)
 		}
 		document.Add(rule, "expression", "id", ids.node, "attribute", "#uname", "operation", "eq", "value", n.Name, "type", "string")
@@ -223,9 +224,9 @@ func pathIfUnchanged(loc *etree.Element) string {
 	return path.String()
 }
 
-// isCLIConstraint reports whether a location constraint was created by --move or --ban for the
-// selected resource. If n is not nil, only constraints for that node match. The preference does not
-// match during a move, which replaces it.
+// isCLIConstraint reports whether a location constraint was created by --move or --ban for the selected resource. If
+// n is not nil, only constraints for that node match. For the --move command, the cli-prefer constraint never
+// matches, because that command overwrites it instead of deleting it.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource

@@ -29,7 +29,8 @@ func TestMetaAttributeOfACloneOverridesItsDescendants(t *testing.T) {
 	checkTargetRoleTakesEffect(t, resources, map[string]string{"cloned-child": "child", "child": "child", "cloned-group": "member", "g": "member"})
 }
 
-// checkTargetRoleTakesEffect sets the target-role of each key of targets, and checks the resource that the value names.
+// checkTargetRoleTakesEffect checks that setting target-role changes the effective role. In the targets map, each key
+// is the resource to pass to crm_resource, and its value is the resource that must get the new role.
 func checkTargetRoleTakesEffect(t *testing.T, resources string, targets map[string]string) {
 	t.Helper()
 	for target, affected := range targets {

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// An existing nvpair already has the ID that a new parameter would get by default. This happens when an nvpair is
-// renamed.
-func TestNewParameterDoesNotOverwriteNvpairWithItsDefaultID(t *testing.T) {
+// A new parameter must not overwrite an unrelated nvpair that happens to have the new parameter's default ID. Such a
+// collision occurs when an nvpair is renamed but keeps its ID.
+func TestNewParameterDoesNotOverwriteNvpairOnIDCollision(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -p fake -v first -i db-instance_attributes-state")
 	b.must("-r db -p state -v second")

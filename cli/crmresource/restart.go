@@ -49,9 +49,9 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	return top, k.n, nil
 }
 
-// hasUnmanagedPart reports whether an active part of r is unmanaged, for example because its node is in maintenance
-// mode. A restart would wait in vain for that part to stop, while the others stay stopped. If a node is given, only
-// the parts on that node count.
+// hasUnmanagedPart reports whether r contains an active primitive that is unmanaged, for example because its node is
+// in maintenance mode. That primitive would never stop, so a restart would hang with the rest of r stopped. If a node
+// is given, only the primitives on that node count.
 func hasUnmanagedPart(r *status.Resource, n *status.Node) bool {
 	return slices.ContainsFunc(primitivesOf(r), func(p *status.Resource) bool {
 		return !p.Is(status.Managed) && p.Active(false) && (n == nil || slices.Contains(p.ActiveOn, n))
@@ -90,9 +90,11 @@ func (k *invocation) restart() error {
 	})
 }
 
-// restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
-// previous target-role. It does the same for each member whose own target-role would keep it running.
-// A target-role that already stops a resource belongs to an administrator or to another restart, and is left alone.
+// restartAll stops a resource by setting its target-role, waits for it to stop, and restores the previous
+// target-role. It does the same for each member whose own target-role would keep it running.
+//
+// If a target-role is already Stopped, restartAll does not touch it, because an administrator or another restart has
+// set it.
 func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id := top.ID
 	k.o.arg = "target-role"
@@ -182,8 +184,8 @@ func (p pairPlace) stops() bool {
 // keepsRunning reports whether the nvpair exists and holds a target-role other than Stopped.
 func (p pairPlace) keepsRunning() bool { return document.Get(p.existing, "value") != "" && !p.stops() }
 
-// restoreRole undoes the restart's write of target-role to the given nvpair. It leaves the nvpair alone if another
-// client has changed its value in the meantime.
+// restoreRole restores a target-role nvpair to its state before the restart. It leaves the nvpair alone if another
+// client has changed the value in the meantime.
 func (k *invocation) restoreRole(p pairPlace) error {
 	req := cib.Request{
 		Op: cib.OpDelete,

@@ -81,7 +81,9 @@ func TestRestartFailsIfResourceIsNotRunningOnTheGivenNode(t *testing.T) {
 	}
 }
 
-// The instance on the node in maintenance mode would never stop, so the others would stay stopped until the timeout.
+// One instance of a clone runs on a node in maintenance mode. Restarting the whole clone must be refused: that
+// instance would never stop, so the others would stay stopped until the timeout. A restart that is limited to another
+// node is allowed.
 func TestCloneWithAnUnmanagedInstanceIsRestartedOnlyOnOtherNodes(t *testing.T) {
 	b := newRunningFixture(t)
 	root := b.root()

@@ -39,7 +39,7 @@ func TestRestartStopsMembersWithTheirOwnTargetRole(t *testing.T) {
 	if err := k.load(); err != nil {
 		t.Fatal(err)
 	}
-	// The controller makes the wait fail, so the error is expected.
+	// Ignore the error. The fake controller deliberately fails while the tool waits for the resource to stop.
 	_ = k.restartAll(k.ctx, failingController{meanwhile: func() { wantRoles("STOPPED Stopped STOPPED") }}, k.find("pair"))
 	wantRoles("Started Stopped")
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A resource is still active while an administrator or another restart stops it. A restart must leave that target-role
-// alone. Otherwise it would undo the stop, or keep the other restart from restoring the earlier value.
+// A restart must be refused if the resource is still active but already has target-role=Stopped. If an administrator
+// set that role, the restart would undo the stop. If another restart set it, that restart could no longer restore the
+// original role.
 func TestRestartLeavesAStoppingResourceAlone(t *testing.T) {
 	for _, role := range []string{"Stopped", attrs.StoppedForRestart} {
 		b := newFixture(t)

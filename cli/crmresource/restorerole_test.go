@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// A failingController ends the wait for a stop. It first calls its function, which stands for what happens
-// during the wait.
+// A failingController is a fake controller that fails when a restart waits for the resource to stop. Before it fails,
+// it runs a callback, so that a test can inspect or change the CIB in the middle of the restart.
 type failingController struct {
 	crmd.Controller
 	meanwhile func()

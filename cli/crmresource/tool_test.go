@@ -178,7 +178,8 @@ func TestUniqueCloneChildCanBeNamedWithoutInstanceNumber(t *testing.T) {
 	}
 }
 
-// Without a role in its rule, the ban would stop the instance instead of demoting it.
+// A ban with --promoted and --lifetime must have role=Promoted on its rule. Otherwise the ban would stop the instance
+// instead of demoting it.
 func TestTemporaryBanOfPromotedRoleNamesTheRoleInItsRule(t *testing.T) {
 	b := newRunningFixture(t)
 	b.must("-r stores -B -N beta --promoted --lifetime=PT1H")

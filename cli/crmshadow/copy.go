@@ -114,8 +114,8 @@ func (c *invocation) loadClusterCIB(ctx context.Context) (*etree.Element, error)
 	return root, nil
 }
 
-// loadLatestCIB returns the real CIB once it contains every acknowledged write. The commit of a shadow copy would
-// undo the writes that the copy lacks.
+// loadLatestCIB returns the real CIB once it contains every acknowledged write. A shadow copy must not be made from
+// an outdated CIB, because committing it would undo the newer writes.
 func (c *invocation) loadLatestCIB(ctx context.Context) (*etree.Element, error) {
 	store, err := cibsource.Open(c.real)
 	if err != nil {

@@ -93,9 +93,11 @@ type placement struct {
 	what     etree.Token
 }
 
-// movedComments returns the comment that each move of a comment addresses. Such a comment has the same position in
-// the old and the new document, and moves only relative to its siblings. It must therefore be looked up before any
-// change is applied.
+// movedComments maps each "move" change in a patchset to the XML comment that it moves, if any. Call it before
+// applying any change, because comments have no ID and can be found only by their index.
+//
+// The change's target index is also the comment's index in the old document. A comment counts as moved only because
+// its siblings have moved around it.
 func movedComments(top, diff *etree.Element) map[*etree.Element]*etree.Comment {
 	comments := map[*etree.Element]*etree.Comment{}
 	for change := range document.Children(diff, "change") {

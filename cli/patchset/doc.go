@@ -9,9 +9,9 @@
 // attribute changes first. It then creates and moves elements, ordered by their position in the
 // final document. Using the wrong method can reorder siblings, such as the members of a group.
 //
-// A path cannot tell siblings apart that have an id-ref instead of an id. A change to such an element
-// also has the element's id-ref and name attributes. Pacemaker ignores them and changes the first
-// sibling with the same tag.
+// Sibling elements that have an id-ref instead of an id all have the same path. To tell them apart, this package
+// copies the element's id-ref and name attributes to the <change> element. Pacemaker ignores these attributes and
+// changes the first sibling with the same tag.
 //
 // [Native] converts a patchset to the format of cib/patch.
 package patchset

@@ -122,7 +122,7 @@ func TestGeneratedPatchsetReproducesTheTargetDocument(t *testing.T) {
 	})
 }
 
-func TestMovedCommentLeavesTheOrderOfMembers(t *testing.T) {
+func TestMovingCommentDoesNotReorderGroupMembers(t *testing.T) {
 	for from, to := range map[string]string{"*ab*c": "*da*bc", "*abc*de": "*fb*dace", "abc": "dabc"} {
 		a, b := mustParse(t, group(from)), mustParse(t, group(to))
 		got, err := Apply(a, Make(a, b, true))

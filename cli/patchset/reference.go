@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// referenceAttrs are the attributes that tell a reference from its siblings. A path cannot contain them, because
-// Pacemaker understands only id in a path. A change that addresses a reference therefore repeats them as its own
-// attributes, which Pacemaker ignores.
+// referenceAttrs lists the attributes that identify an element that has an id-ref instead of an id. They cannot be
+// part of a change's path, because Pacemaker supports only id there. They are copied to the <change> element instead,
+// where Pacemaker ignores them.
 var referenceAttrs = []string{"id-ref", "name"}
 
 // isReference reports whether an XML node is an empty element that has an id-ref instead of an id.
@@ -24,7 +24,8 @@ func isReference(t etree.Token) bool {
 	return !hasID && document.Get(e, "id-ref") != "" && len(childTokens(e)) == 0
 }
 
-// referenceKey returns the values of the referenceAttrs of a reference or a change.
+// referenceKey joins an element's id-ref and name attributes into a key. The key is used to match a <change> element
+// with its target.
 func referenceKey(e *etree.Element) string {
 	var key strings.Builder
 	for _, name := range referenceAttrs {
@@ -33,7 +34,7 @@ func referenceKey(e *etree.Element) string {
 	return key.String()
 }
 
-// newChange creates a change that addresses the XML node t, which is at the given path.
+// newChange creates a <change> element for the XML node t, which is at the given path.
 func newChange(operation, path string, t etree.Token) *etree.Element {
 	change := document.New("change", "operation", operation, "path", path)
 	if e, ok := t.(*etree.Element); ok && isReference(e) {
@@ -46,8 +47,8 @@ func newChange(operation, path string, t etree.Token) *etree.Element {
 	return change
 }
 
-// unmatchRepeatedReferences marks identical references as deleted and created, because a change cannot address any of
-// them but the first.
+// unmatchRepeatedReferences handles siblings that have the same id-ref and name. A change can select only the first
+// of these duplicates, so the function marks all of them to be deleted and recreated.
 func unmatchRepeatedReferences(old []item[etree.Token], partner, back []int) {
 	count := map[string]int{}
 	for i, o := range old {
@@ -63,9 +64,11 @@ func unmatchRepeatedReferences(old []item[etree.Token], partner, back []int) {
 	}
 }
 
-// findTarget returns the XML node that a change addresses, or nil. If the change comes from a tool that does not write
-// the referenceAttrs, a path that ends without an id selects the only reference with that tag. It is an error if there
-// are several, because the patchset does not say which one is meant.
+// findTarget returns the XML node to which a change applies, or nil.
+//
+// An element without an id is normally identified by the id-ref and name attributes of the <change> element. Other
+// tools do not write these attributes. In that case findTarget looks for an id-ref element with the right tag, and
+// returns an error if there are several.
 func findTarget(top, change *etree.Element, commentAt int) (etree.Token, error) {
 	path := document.Get(change, "path")
 	first := find(top, path, commentAt)

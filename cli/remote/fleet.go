@@ -48,7 +48,7 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	var err error
 	if node == f.Self {
 		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // runs the command that the administrator requested
-		// Like the commands on the other nodes, this one must see the cluster and not the user's shadow copy.
+		// Clear CIB_shadow, so that a local command works on the live cluster just as a command run through ssh does.
 		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root, "CIB_shadow=")
 		err = f.Shell.runCommand(cmd, node, in, out)
 	} else if err = f.Shell.Run(ctx, node, in, out, argv...); exitCode(err) == exitUnreachable {

@@ -26,8 +26,8 @@ func (c *converter) convertServices() {
 	c.findAll(rm, "resources", "ip")
 	c.findAll(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
-	// Assign IDs to the services before any other object. Otherwise a resource could take the ID that
-	// matches a service's familiar name.
+	// Assign IDs to the services first, so that they keep the names that users know. Otherwise a resource with the
+	// same name as a service could take the ID.
 	named := map[string]*plan.Service{}
 	for _, e := range elements {
 		name := c.requiredText(e, "name")

@@ -54,8 +54,9 @@ func (c *converter) failback() bool {
 // The rule raises the score of the receiving node instead of lowering that of the releasing node. A
 // node with a negative score could not take over if its peer died.
 //
-// The rule reads a transient attribute, so a node restart ends its effect. With automatic failback, it
-// reads the attribute of the releasing node. Without failback, it reads that of the receiving node.
+// The handover rule tests a transient node attribute, so a handover lasts until the node with that attribute
+// restarts. With automatic failback, this is the node that gave the services up. Otherwise it is the node that
+// received them.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

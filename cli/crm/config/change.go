@@ -115,7 +115,8 @@ func (c *Config) Set(path, value string) error {
 	return nil
 }
 
-// statePair changes the value of an nvpair, and notes if another set overrides it. A mask keeps the current value.
+// statePair sets the value of an nvpair, and adds a note for the user if another attribute set overrides it. If the
+// new value is [grammar.Mask], the placeholder for a hidden secret, the nvpair is left unchanged.
 func (c *Config) statePair(nv *etree.Element, value string) {
 	if value == grammar.Mask {
 		c.note("%s keeps its current value", document.Get(nv, "name"))
@@ -125,7 +126,8 @@ func (c *Config) statePair(nv *etree.Element, value string) {
 	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
 }
 
-// noteOverridden adds a note if another set overrides the value that a set gives to a name.
+// noteOverridden adds a note for the user if a name-value pair in the given attribute set has no effect because
+// another set takes precedence.
 func (c *Config) noteOverridden(set *etree.Element, name, value string) {
 	if text := rule.PrecedenceOf(c.root, set.Parent(), set.Tag).Unconditional().Overridden(document.ID(set), name, value); text != "" {
 		c.note("%s", text)
@@ -151,8 +153,9 @@ func (c *Config) Paths() []string {
 	return out
 }
 
-// findPair returns an nvpair with the given name, or nil. It prefers the element's own sets to those of its members
-// and operations. Among the unconditional sets of one type, it prefers the one that takes precedence.
+// findPair returns an nvpair with the given name within e, or nil. It searches e's own attribute sets first, and then
+// those of e's members and operations. If the name occurs in several of e's sets that have the same tag and no rule,
+// it returns the nvpair that takes effect.
 func (c *Config) findPair(e *etree.Element, name string) *etree.Element {
 	for set := range document.Children(e, "") {
 		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {

@@ -26,9 +26,8 @@ func View(root *etree.Element) *Config {
 // may read or rebase the Config, but must not edit it.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
-// Rebase applies the changes in c to a newer document and returns the result and any
-// conflicts. In a conflict, the change in c wins. An edit counts as a change even if it gave the value that
-// the base already had.
+// Rebase applies the changes in c to a newer document and returns the result and any conflicts. In a conflict, the
+// change in c wins. Every value that the user set explicitly counts as a change, even if it equals the old value.
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
 	maps.Copy(next.stated, c.stated)
@@ -42,9 +41,11 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	return next, c.addUnseenConflicts(conflicts)
 }
 
-// CatchUp rebases c without the user's knowledge, so that later edits apply to the current values. An edit that
-// overwrites something that has changed since [Config.Seen] is still a conflict in the next [Config.Rebase]. CatchUp
-// returns c itself if there is a conflict already.
+// CatchUp silently rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
+// conflicts, it returns c unchanged.
+//
+// The user has not seen the changes that CatchUp brings in. If a later edit overwrites one of them, the next
+// [Config.Rebase] therefore still reports a conflict. See also [Config.Seen].
 func (c *Config) CatchUp(now *etree.Element) *Config {
 	next, conflicts := c.Rebase(now)
 	if len(conflicts) > 0 {
@@ -54,8 +55,8 @@ func (c *Config) CatchUp(now *etree.Element) *Config {
 	return next
 }
 
-// addUnseenConflicts extends a list by the conflicts between the changes in c and those that [Config.CatchUp]
-// brought in.
+// addUnseenConflicts appends a conflict for each edit that overwrites a change that the user has not seen. These are
+// the changes by other clients that [Config.CatchUp] merged into c.
 func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	if c.seen == nil {
 		return list
@@ -63,7 +64,7 @@ func (c *Config) addUnseenConflicts(list []merge.Conflict) []merge.Conflict {
 	_, conflicts := merge.Diff(c.base, c.root).Apply(c.seen)
 	for _, conflict := range conflicts {
 		if _, exists := c.Find(conflict.Object); conflict.Gone && (exists || c.section(conflict.Object, false).Parent() != nil) {
-			continue // the user changed something that is merely new
+			continue // editing something that another client has just added is not a conflict
 		}
 		conflict.Gone = false
 		if !slices.Contains(list, conflict) {

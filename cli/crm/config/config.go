@@ -22,7 +22,8 @@ type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
 	seen *etree.Element // see [Config.Seen]; nil if it is the same as base
-	// The stated map holds the IDs of the elements whose values an edit has given, whether or not it changed them.
+	// The stated map holds the IDs of the elements that the user has set explicitly, even if their values stayed the
+	// same.
 	stated map[string]bool
 	// provider looks up the OCF provider of an agent when the user types only the agent's type.
 	provider func(string) string
@@ -47,7 +48,8 @@ func (c *Config) Root() *etree.Element { return c.root }
 // Base returns the document as it was read.
 func (c *Config) Base() *etree.Element { return c.base }
 
-// Seen returns the document that the user knows. It is older than the base after a [Config.CatchUp].
+// Seen returns the CIB on which the user based the edits. It is the same as [Config.Base], unless [Config.CatchUp]
+// has since merged in other clients' changes.
 func (c *Config) Seen() *etree.Element { return cmp.Or(c.seen, c.base) }
 
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
@@ -90,8 +92,9 @@ func (c *Config) Context() *grammar.Context {
 	return ctx
 }
 
-// providerOf returns the provider of an agent that is named only by its type. The text of an object omits the provider
-// heartbeat, so that one is chosen if the configuration uses it, even if this machine lacks the agent.
+// providerOf returns the OCF provider for an agent that is named only by its type. If the configuration already uses
+// ocf:heartbeat:TYPE, it returns "heartbeat" even if that agent is not installed here. The shell omits that provider
+// when it prints a resource, and loading the printed text must not change the agent.
 func (c *Config) providerOf(typ string) string {
 	const omitted = "heartbeat"
 	if c.provider == nil {

@@ -25,7 +25,7 @@ func (c *Config) Define(list []string) error {
 	if err := c.Unmask([]grammar.Object{o}); err != nil {
 		return err
 	}
-	typed := slices.Collect(document.Children(o.Element, "nvpair")) // only an option set has such children
+	typed := slices.Collect(document.Children(o.Element, "nvpair")) // only option sets contain nvpairs directly
 	if err := c.state(o, c.create); err != nil {
 		return err
 	}
@@ -171,8 +171,8 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	name, id := document.Get(o.Element, "uname"), o.ID
 	old, ok := c.findNode(name)
 	if !ok {
-		// The cluster would fence the new node because it has never seen it. Fence devices ignore case, so they
-		// would switch off the existing node.
+		// Reject a name that differs from an existing node's name only in case. The cluster would fence the new node
+		// as an unseen node. Fence devices ignore case, so they would power off the existing node instead.
 		for _, known := range c.Context().Nodes {
 			if strings.EqualFold(known, name) {
 				return fmt.Errorf("node %s differs only in case from the existing node %s; use that spelling", name, known)
@@ -204,8 +204,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// mergeSets merges the attribute sets of a node's definition into the node. If several sets match each other, they are
-// paired in order, so that loading a saved definition changes nothing.
+// mergeSets merges the attribute sets from a new definition of a node into the existing node. If several existing
+// sets match, the first new set goes into the first match, the second into the second, and so on. This way, saving a
+// node and loading it again changes nothing.
 func (c *Config) mergeSets(node, typed *etree.Element) {
 	used := map[*etree.Element]bool{}
 	for _, set := range typed.ChildElements() {
@@ -220,7 +221,8 @@ func (c *Config) mergeSets(node, typed *etree.Element) {
 			continue
 		}
 		for nv := range document.Children(set, "nvpair") {
-			for _, other := range like[1:] { // the old value in one of these sets could override the new one
+			// update the other matching sets too, since they could override the new value
+			for _, other := range like[1:] {
 				have := document.ChildWith(other, "nvpair", "name", document.Get(nv, "name"))
 				if value, valued := document.Lookup(nv, "value"); valued && document.ID(have) != "" {
 					document.Set(have, "value", value)
@@ -231,9 +233,9 @@ func (c *Config) mergeSets(node, typed *etree.Element) {
 	}
 }
 
-// matchingSets returns the node's attribute sets that have the same tag, id-ref and rule as a new set, and the same
-// score if the new set has one. The caller merges the new set into them, so that defining a node twice does not
-// duplicate its sets.
+// matchingSets returns the node's attribute sets into which a new set can be merged. Merging avoids duplicate sets
+// when a node is defined twice. A set matches if it has the same tag, id-ref and rule. If the new set has a score,
+// the score must match too.
 func matchingSets(node, set *etree.Element) []*etree.Element {
 	score := document.Get(set, "score")
 	return slices.DeleteFunc(slices.Collect(document.Children(node, set.Tag)), func(have *etree.Element) bool {
@@ -287,8 +289,9 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 	}
 }
 
-// nextNamed returns the child of a set into which x is merged, or nil. If several children have the name of x, each is
-// used in turn, so that loading a saved definition changes nothing.
+// nextNamed returns the child of an attribute set that has the same tag and name as x, or nil. If there are several,
+// it prefers the first one that has not been merged yet. Duplicate names are thus matched in order, so that saving a
+// set and loading it again changes nothing.
 func nextNamed(set, x *etree.Element, merged map[*etree.Element]bool) *etree.Element {
 	name := document.Get(x, "name")
 	for have := range document.Children(set, x.Tag) {

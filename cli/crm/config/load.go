@@ -92,7 +92,8 @@ func (c *Config) Update(list []grammar.Object) error {
 	return nil
 }
 
-// apply calls add for each object of a flat list, members first. If that fails, the configuration is unchanged.
+// apply passes each listed object to the add callback, with members before their groups and clones. The list must not
+// contain nested resources. If a call fails, apply restores the previous configuration.
 func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) error {
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
@@ -102,7 +103,8 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 			c.invalidate()
 			return err
 		}
-		// A new group may have deleted a constraint that the list has now defined again.
+		// Drop any note that says that this object was deleted, since it exists again. Creating a group earlier in
+		// the list may have deleted a constraint as a side effect.
 		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
@@ -141,7 +143,8 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// has reports whether the configuration already contains a definition. The members of o must be placeholders.
+// has reports whether the configuration already contains an object identical to o. If o is a group or clone, its
+// members must be given as [grammar.Member] placeholders.
 func (c *Config) has(o grammar.Object) bool {
 	old, ok := c.findCounterpart(o)
 	return ok && grammar.Alike(withMemberPlaceholders(old.Element), o.Element)
@@ -186,8 +189,9 @@ func unnest(o grammar.Object, inside string) []definition {
 	return append(out, definition{o, inside})
 }
 
-// flatten turns nested resources into separate objects. A resource may occur both inside its parent's XML and on its
-// own. Its own definition then wins, unless the list is the result of an edit that changed only the nested one.
+// flatten turns nested resources into separate objects. The input may define a resource twice: once nested in its
+// parent's XML and once at the top level. The top-level definition normally wins. The nested definition wins if the
+// list comes from an editor and the user changed only that definition.
 func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	var all []definition
 	for _, o := range list {
@@ -219,8 +223,9 @@ func (c *Config) flatten(list []grammar.Object, edited bool) []grammar.Object {
 	return out
 }
 
-// Replace replaces all objects except the nodes with the listed objects. The resources and constraints that remain
-// keep their order, because the scheduler breaks ties by it, and a saved file is sorted by ID.
+// Replace replaces all objects except the nodes with the listed objects. Resources and constraints that already
+// existed keep their order in the CIB, because the scheduler uses that order to break ties. The list cannot supply
+// the order, since saved files are sorted by ID.
 func (c *Config) Replace(list []grammar.Object) error {
 	before := document.Clone(c.root)
 	c.Erase(false)
@@ -299,7 +304,7 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 			}
 		}
 	}
-	// Constraints come first, so that the members of a deleted group do not inherit those that are deleted too.
+	// Delete constraints first. Deleting a group copies its constraints to its members, and the copies would survive.
 	constraints := slices.DeleteFunc(slices.Clone(old), func(o grammar.Object) bool { return o.Kind.Section != "constraints" })
 	for _, o := range slices.Concat(constraints, old) {
 		now, ok := c.findCounterpart(o) // the object may already have been deleted along with another one
@@ -319,8 +324,9 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 // list holds the objects before the edit, and the second holds them afterward. Objects that are
 // missing from the second list are deleted.
 //
-// Each object that the user saw is replaced once. Any other definition is treated as if it had been typed: it is merged
-// into an existing option set or node, and must not reuse the ID of another object.
+// If an object was shown in the editor, its first definition in the new list replaces it. All other definitions are
+// treated like commands typed at the prompt. They are merged into an existing option set or node, but must not reuse
+// the ID of any other object.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	old, list = c.withMembersShownAsXML(old), c.flatten(list, true)
@@ -356,7 +362,8 @@ func identity(o grammar.Object) [2]string {
 	return [2]string{"", o.ID}
 }
 
-// withMembersShownAsXML extends a list by the members of those objects that [Config.Text] formats as XML.
+// withMembersShownAsXML returns the listed objects plus any members that are printed inside them. Members are printed
+// inside a group or clone when [Config.Text] has to fall back to raw XML.
 func (c *Config) withMembersShownAsXML(list []grammar.Object) []grammar.Object {
 	out, ctx := slices.Clone(list), c.Context()
 	for _, o := range list {
@@ -368,8 +375,8 @@ func (c *Config) withMembersShownAsXML(list []grammar.Object) []grammar.Object {
 	return out
 }
 
-// DocumentObjects returns the objects that [Config.Document] includes for a list. It adds the group, clone or bundle of
-// each listed resource, with all of its members.
+// DocumentObjects returns the listed objects, their enclosing groups, clones and bundles, and all members of those.
+// These are the objects that appear in the result of [Config.Document].
 func (c *Config) DocumentObjects(list []grammar.Object) []grammar.Object {
 	chosen := map[*etree.Element]bool{}
 	for _, o := range list {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// Unmask replaces each [grammar.Mask] in a list of definitions with the value that the same setting has in c. It fails
-// if there is no such setting, or if it is unclear which one is meant.
+// Unmask restores hidden secrets in the listed objects. It replaces each "******" ([grammar.Mask]) with the current
+// value of the same setting in c. It fails if c has no such setting, or if the match is ambiguous.
 func (c *Config) Unmask(list []grammar.Object) error {
 	var wrong []error
 	for _, outer := range list {
@@ -47,7 +47,8 @@ func (c *Config) unmask(o grammar.Object) error {
 			ambiguous[nv] = source
 		}
 	}
-	// Settings that differ only in their position may have been swapped, unless their sets are unchanged.
+	// If a masked value matched several existing settings, it was matched by position. Accept that only if its
+	// attribute set is unchanged. Otherwise the user may have reordered the sets, and the secrets would be swapped.
 	for _, nv := range typed {
 		if source := ambiguous[nv]; source != nil && !equalIgnoringIDs(source.Parent(), nv.Parent()) {
 			return maskError(o, nv)
@@ -74,9 +75,11 @@ func ownPairs(e *etree.Element) []*etree.Element {
 	return out
 }
 
-// sameSettings returns the nvpairs of a list that have the same name and scope as nv, which belongs to object. The
-// scope is the kind of set, its rule and score, and its operation or recipient. IDs are not compared, because text
-// usually lacks them.
+// sameSettings returns the listed nvpairs that represent the same setting as nv. The last argument is the object that
+// contains nv.
+//
+// Two nvpairs match if they have the same name and their sets have the same tag, rule and score. Any enclosing
+// operation or alert recipient must match too. IDs are ignored, because crm text usually omits them.
 func sameSettings(list []*etree.Element, nv, object *etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(list), func(have *etree.Element) bool {
 		for e := nv; e != object; e, have = e.Parent(), have.Parent() {
@@ -89,7 +92,8 @@ func sameSettings(list []*etree.Element, nv, object *etree.Element) []*etree.Ele
 	})
 }
 
-// scopeOf returns what distinguishes an element from its siblings, apart from its ID and rule.
+// scopeOf returns a key for matching elements without using their IDs. The key consists of the tag and identifying
+// attributes such as name and interval. Rules must be compared separately.
 func scopeOf(e *etree.Element) [5]string {
 	if e.Tag == "recipient" {
 		return [5]string{e.Tag, document.Get(e, "value")}

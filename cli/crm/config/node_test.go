@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The cluster would fence the new node because it has never seen it, and a fence device would switch off the old one.
+// A new node's name must not differ from an existing name only in case. The cluster would fence the new node as an
+// unseen node, and a fence device that ignores case would power off the existing node instead.
 func TestNodeNameThatDiffersOnlyInCaseIsRefused(t *testing.T) {
 	const line = "node BETA attributes site=b"
 	c := begin(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Operations returns the operations that apply to a primitive. They include those that it has through an id-ref or
-// inherits from its template. The caller must not change those, because other primitives use them too.
+// Operations returns all operations that apply to a primitive, including those from an id-ref or a template. The
+// caller must not modify these shared operations, because other primitives use them too.
 func (c *Config) Operations(rsc *etree.Element) []*etree.Element {
 	all := c.listedOperations(rsc)
 	return append(all, slices.DeleteFunc(c.templateOperations(rsc), func(op *etree.Element) bool {
@@ -41,16 +41,20 @@ func (c *Config) templateOperations(rsc *etree.Element) []*etree.Element {
 	return c.listedOperations(document.ChildWith(c.section("resources", false), "template", "id", id))
 }
 
-// withSameKey returns the listed operations that op would override if they belonged to a template.
+// withSameKey returns the listed operations that have the same [status.TemplateOpKey] as op. A primitive's operation
+// overrides the operations of its template that have the same key.
 func withSameKey(list []*etree.Element, op *etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(list), func(other *etree.Element) bool {
 		return status.TemplateOpKey(other) != status.TemplateOpKey(op)
 	})
 }
 
-// adoptOperations prepares a primitive for adding or changing op, and returns the primitive's operations element. It
-// copies the operations that the primitive would otherwise lose: those of the template that op overrides, and all
-// that the primitive has through an id-ref, because the scheduler ignores the children of a reference.
+// adoptOperations copies shared operations into a primitive, so that op can be added or changed without losing them.
+// It returns the primitive's <operations> element.
+//
+// It copies the template's operations that op would override. If the <operations> element has an id-ref, it also
+// replaces the reference with copies of the referenced operations, because the scheduler ignores the children of an
+// element with an id-ref.
 func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	listed := c.listedOperations(rsc)
 	ops := document.Child(rsc, "operations")
@@ -73,8 +77,8 @@ func (c *Config) adoptOperations(rsc, op *etree.Element) *etree.Element {
 	return ops
 }
 
-// AddOperation adds an operation to a primitive, which keeps the operations that it inherits. If one of those has the
-// same name, role and interval, the new operation takes its place and keeps the settings that op does not give.
+// AddOperation adds an operation to a primitive without losing the primitive's inherited operations. If an inherited
+// operation has the same name, role and interval, the two are merged, and the settings in op take precedence.
 func (c *Config) AddOperation(o grammar.Object, op *etree.Element) {
 	name, interval := document.Get(op, "name"), document.Get(op, "interval")
 	own := operations(o.Element, name, interval)

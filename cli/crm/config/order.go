@@ -29,8 +29,9 @@ func (c *Config) orderOptionSets(list []grammar.Object) {
 	}
 }
 
-// reorder puts some of a section's sets in the wanted order. It does nothing if that order is ambiguous, or would change
-// their precedence over another set.
+// reorder rearranges the listed option sets within a section to match the order of the list. It does nothing if the
+// list has duplicates. It also does nothing if an unlisted set lies between the listed ones, because moving a set
+// past it would change which of the two takes precedence.
 func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 	all := section.ChildElements()
 	present := slices.DeleteFunc(slices.Clone(all), func(e *etree.Element) bool { return !slices.Contains(wanted, e) })
@@ -47,7 +48,8 @@ func (c *Config) reorder(section *etree.Element, wanted []*etree.Element) {
 	section.ReindexChildren()
 }
 
-// movedOptionSets returns the option sets whose position has changed among those that the base has too.
+// movedOptionSets returns the option sets that the user has reordered. Added and deleted sets are ignored when
+// positions are compared.
 func (c *Config) movedOptionSets() []*etree.Element {
 	common := func(section, other *etree.Element) []*etree.Element {
 		return slices.DeleteFunc(section.ChildElements(), func(e *etree.Element) bool {

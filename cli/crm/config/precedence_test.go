@@ -95,7 +95,7 @@ func TestNodeDefinitionRespectsThePrecedenceOfSets(t *testing.T) {
 	}
 }
 
-func TestOverriddenDefaultIsNoted(t *testing.T) {
+func TestUserIsToldIfAnotherSetOverridesNewDefault(t *testing.T) {
 	c := configured(t, "rsc_defaults priority=1\nrsc_defaults later: priority=2\n")
 	if err := c.Define([]string{"rsc_defaults", "priority=3"}); err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func TestOverriddenDefaultIsNoted(t *testing.T) {
 	}
 }
 
-func TestMetaAttributeOfGroupSparesWhatAMemberShares(t *testing.T) {
+func TestSettingGroupMetaAttributeDoesNotModifySharedSets(t *testing.T) {
 	for _, shared := range []string{"Stopped", "Started"} {
 		for _, reference := range []string{"$id-ref=shared", "@role"} {
 			c := configured(t, "primitive db ocf:pacemaker:Dummy meta $id=shared $role:target-role="+shared+"\ngroup g db\n"+

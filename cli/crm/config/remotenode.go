@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// markRemoteNodes sets the type "remote" on each new entry of a remote or guest node that has no type. Such an entry
-// would describe a cluster node that has never been seen, and the cluster would fence it.
+// markRemoteNodes adds type="remote" to new <node> elements that name a remote or guest node but have no type.
+// Without a type, the cluster would treat the node as an unseen cluster node and fence it.
 func (c *Config) markRemoteNodes() {
 	known := document.Section(c.base, "nodes")
 	for n := range document.Children(c.section("nodes", false), "node") {

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An entry without a type describes a cluster node. The cluster would fence that node, because it has never seen it.
-func TestNewEntryOfRemoteNodeHasItsType(t *testing.T) {
+// A new <node> element for a remote or guest node must get type="remote". Otherwise the cluster would treat the node
+// as an unseen cluster node and fence it.
+func TestNewRemoteNodeEntryGetsTypeRemote(t *testing.T) {
 	for name, want := range map[string]string{"guest": "remote", "far": "remote", "web-0": "remote", "gamma": "", "vm": ""} {
 		c := configured(t, "primitive vm ocf:pacemaker:Dummy meta remote-node=guest\nprimitive far ocf:pacemaker:remote\n")
 		document.Add(document.Child(c.Root(), "status"), "node_state", "id", "web-0", "uname", "web-0", "remote_node", "true")
@@ -25,7 +26,7 @@ func TestNewEntryOfRemoteNodeHasItsType(t *testing.T) {
 	}
 }
 
-func TestEntryThatPrecedesItsGuestHasItsType(t *testing.T) {
+func TestGuestNodeDefinedBeforeItsResourceGetsTypeRemote(t *testing.T) {
 	const node, vm = "node guest attributes rack=1", "primitive vm ocf:pacemaker:Dummy meta remote-node=guest"
 	typed := begin(t)
 	for _, line := range []string{node, vm} {

@@ -29,10 +29,9 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints redirects each constraint that names exactly one of the listed resources to
-// another resource. A constraint that names several of the listed resources cannot be redirected,
-// and is left unchanged. However, an order or colocation constraint is deleted if it names only
-// listed resources.
+// transferConstraints moves the constraints of the listed resources to another resource, such as their new group.
+// Only a constraint that names exactly one listed resource is moved. An order or colocation purely among the listed
+// resources is deleted. All other constraints are left unchanged.
 func (c *Config) transferConstraints(from []string, to string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
@@ -46,9 +45,9 @@ func (c *Config) transferConstraints(from []string, to string) {
 	}
 }
 
-// mergeMembersInSets replaces the members of a group with the group itself in each constraint that lists them next
-// to each other in one resource set. Call it when the group is cloned, because a constraint cannot name the
-// members of a cloned group.
+// mergeMembersInSets rewrites constraints to name a group instead of its members. A constraint is rewritten only if
+// the members are adjacent in a single resource set. Call it when the group is cloned, because a constraint cannot
+// name the members of a cloned group.
 func (c *Config) mergeMembersInSets(group *etree.Element) {
 	isOutside := func(ref *etree.Element) bool {
 		return document.ChildWith(group, "primitive", "id", document.ID(ref)) == nil
@@ -100,8 +99,8 @@ func (c *Config) simplifyConstraint(con *etree.Element) {
 	}
 }
 
-// needsSet reports whether a resource_ref says something that the simple form of a constraint cannot. That is the
-// case for a tag or template, for members of a set that are not sequential, and for a set with its own options.
+// needsSet reports whether a resource_ref must stay in a resource set to keep its meaning. It must if it names a tag
+// or template, if its set has several members and sequential=false, or if its set has other options of its own.
 func (c *Config) needsSet(ref *etree.Element) bool {
 	if o, ok := c.Find(document.ID(ref)); ok && !grammar.IsResource(o.Element) {
 		return true
@@ -188,7 +187,7 @@ func (c *Config) Delete(id string) error {
 			c.section("resources", true).AddChild(child)
 		}
 	}
-	// A clone is deleted together with its group, so the members inherit from both.
+	// Deleting a cloned group also deletes the clone, so the members inherit the constraints and tags of both.
 	for e := o.Element; len(heirs) > 0 && grammar.IsResource(e); e = e.Parent() {
 		c.inheritConstraints(document.ID(e), heirs)
 		c.inheritTags(document.ID(e), heirs)

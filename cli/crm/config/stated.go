@@ -10,12 +10,15 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// An edit may give a value that the copy already has, while the cluster has another one. The copy may have been read
-// without quorum, for example. A comparison with the base cannot find such an edit, so a Config also remembers
-// which elements the user has stated.
+// A Config remembers which elements the user has set explicitly. These are called "stated" elements.
+//
+// Comparing the edited copy with the original is not enough, because the original may be outdated, for example if it
+// was read without quorum. If the user sets a value that the outdated copy already has, the comparison finds no
+// change, although the cluster still needs the value.
 
-// The state method calls add, and then records the elements that the definition o has stated. These exclude the
-// object's members, and any pairs that an option set or a node has only kept.
+// The state method passes an object to the add callback, and then marks the object's elements as explicitly set by
+// the user. It does not mark member resources. If the object is merged into an existing option set or node, only the
+// nvpairs named in the new definition are marked.
 func (c *Config) state(o grammar.Object, add func(grammar.Object) error) error {
 	names := map[string]bool{}
 	for nv := range document.All(o.Element, "nvpair") {
@@ -34,18 +37,19 @@ func (c *Config) state(o grammar.Object, add func(grammar.Object) error) error {
 	return nil
 }
 
-// stateAttr sets an attribute, and records that its element was stated.
+// stateAttr sets an XML attribute, and marks its element as explicitly set by the user.
 func (c *Config) stateAttr(e *etree.Element, name, value string) {
 	document.Set(e, name, value)
 	c.stated[document.ID(e)] = true
 }
 
-// ForgetStated makes later rebases ignore the edits so far that changed nothing. Call it when the cluster has
-// acknowledged them.
+// ForgetStated clears the record of the values that the user has set explicitly. Edits that changed nothing then no
+// longer count as changes in a rebase. Call it once the cluster has acknowledged these edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// baseWithoutStated returns a copy of the base in which the stated values are unknown. Each of those values
-// then counts as changed in a merge.
+// baseWithoutStated returns a copy of the original CIB for use as a merge base. Wherever the user has set an
+// attribute to the value that it already had, the copy holds a dummy value. The merge therefore treats these edits as
+// changes too.
 func (c *Config) baseWithoutStated() *etree.Element {
 	const unknown = "\x00" // XML does not allow this character
 	base, own := document.Clone(c.base), document.NewIndex(c.configuration())

@@ -76,7 +76,7 @@ func TestChangingOperationsKeepsThoseOfTheTemplate(t *testing.T) {
 	}
 }
 
-func TestUntraceReturnsToTheOperationsOfTheTemplate(t *testing.T) {
+func TestUntraceRestoresOperationsInheritedFromTemplate(t *testing.T) {
 	for _, op := range [][2]string{{"", ""}, {"stop", ""}, {"monitor", "0"}} {
 		c := configured(t, templated)
 		before := document.Clone(c.Root())
@@ -105,7 +105,7 @@ func TestChangingOperationsKeepsReferencedOnes(t *testing.T) {
 	}
 }
 
-func TestOmittingATemplateDeletesNoPrimitiveThatIsKept(t *testing.T) {
+func TestEditAndPushRefuseToDeleteTemplateInUse(t *testing.T) {
 	c := configured(t, templated)
 	before := document.Clone(c.Root())
 	template, _ := c.Find("slow")

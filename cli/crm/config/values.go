@@ -53,7 +53,8 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// overruleMember makes a member of a group or clone follow the value that SetMeta has given to its parent.
+// overruleMember removes or overrides a member's own value of a meta attribute, so that the value set on its group or
+// clone takes effect. If the two values differ, it does so only if the overrule callback returns true.
 func (c *Config) overruleMember(member *etree.Element, name, value string, overrule func(id, has string) bool) {
 	const tag = "meta_attributes"
 	own, kept := slices.DeleteFunc(pairs(member, tag, name), c.isShared), false
@@ -64,7 +65,8 @@ func (c *Config) overruleMember(member *etree.Element, name, value string, overr
 			kept = true
 		}
 	}
-	// A value that is shared, or that comes from a template or a reference, cannot be removed, so it is overridden.
+	// The member may still get a different value from a shared set, a template or an id-ref. That value cannot be
+	// removed without affecting other resources, so add an nvpair that overrides it.
 	_, nv := rule.PrecedenceOf(c.root, member, tag).Unconditional().Source(name)
 	has := document.Get(nv, "value")
 	if nv != nil && !kept && has != value && (len(own) > 0 || overrule(document.ID(member), has)) {
@@ -119,13 +121,14 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 		return
 	}
 	for _, nv := range slices.DeleteFunc(found, c.isShared) {
-		c.dropPair(nv) // crm_resource and crm_attribute refuse to change a name that two sets have
+		c.dropPair(nv) // avoid a duplicate, which crm_resource and crm_attribute would refuse to update
 	}
 	c.addPair(e, tag, setID, name, value)
 }
 
-// addPair adds a name-value pair to the element's first unconditional set that prevails and that no other element
-// shares. If the element has no such set, addPair creates one, with the given ID if that ID is free.
+// addPair adds a name-value pair to the first suitable attribute set of an element. A set is suitable if it has no
+// rule or id-ref, is not shared, and takes precedence for that name. If no set is suitable, addPair creates one,
+// using the given ID if it is free.
 func (c *Config) addPair(e *etree.Element, tag, setID, name, value string) {
 	defer c.assignIDs(e, nil)
 	order := rule.PrecedenceOf(c.root, e, tag)

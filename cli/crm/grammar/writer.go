@@ -118,8 +118,9 @@ func (w *writer) canRoundTrip(o Object) bool {
 	return err == nil && Alike(o.Element, again.Element)
 }
 
-// isMisreadAsLine reports whether [words.Commands] would alter a clause that is on a line of its own. It ends a command at
-// a line break, even inside quotes, trims each line, and skips lines that look like comments.
+// isMisreadAsLine reports whether a clause would be parsed incorrectly if it were printed on its own line. This can
+// happen because [words.Commands] splits at line breaks even inside quotes, trims each line, and skips lines that
+// look like comments.
 func isMisreadAsLine(clause string) bool {
 	trimmed := strings.TrimSpace(clause)
 	return strings.Contains(clause, "\n") || trimmed != strings.Trim(clause, " ") ||
@@ -223,8 +224,8 @@ func rawText(e *etree.Element, style Style) string {
 	return "xml " + strings.ReplaceAll(text, "\n", " \\\n")
 }
 
-// joinCommentLines puts each comment in a tree on one line. A comment has no escape for a line break, which could end the
-// command or make the rest of the comment count as a comment of the crm language.
+// joinCommentLines replaces the line breaks in XML comments with spaces, because they cannot be escaped there. A raw
+// line break could end the crm command early, or start a line that the shell skips as a # comment.
 func joinCommentLines(root *etree.Element) {
 	for e := range document.All(root, "") {
 		for _, child := range e.Child {

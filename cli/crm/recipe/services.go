@@ -114,10 +114,9 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps is the text to append to the result of the ops function for a promotable resource. That
-// result ends with a monitor, which the first word here restricts to the promoted role. The rest adds
-// promote, demote, notify and a monitor for the unpromoted role. The two monitors must have different
-// intervals.
+// roleOps adds the operations of a promotable resource: promote, demote, notify and a monitor for the unpromoted
+// role. Append it to the text that [ops] returns. That text ends with a monitor, and the leading "role=Promoted" here
+// applies to that monitor. The two monitors must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {

@@ -17,8 +17,10 @@ import (
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
 	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks. Either may be empty.
-	// If a watchdog is armed, the script rejects any change that would keep lrmd from feeding that watchdog in time
-	// after a restart. Package lrmd/reset writes the files in /run that the script checks.
+	//
+	// The setup restarts lrmd. If a watchdog is already armed, the new lrmd must resume feeding it in time, so the
+	// script rejects settings that would prevent that. It reads the watchdog's state from files in /run, which
+	// package lrmd/reset writes.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)

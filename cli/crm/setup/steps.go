@@ -128,8 +128,9 @@ if [ -e "$aside/complete" ]; then move "$QUORATE_ROOT/" "$aside/attempt"; fi
 move "$aside" "$QUORATE_ROOT"`
 )
 
-// backUpFilesStep moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could
-// replace the cluster's CIB. For the same reason, it deletes the copy that cibd keeps while it cannot store the CIB.
+// backUpFilesStep moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could replace the
+// cluster's CIB. For the same reason, it deletes /run/quorate/cib-unsaved, where cibd keeps the CIB when it cannot
+// write to disk.
 func (c Cluster) backUpFilesStep(hosts []string) Step {
 	dir := "/var/backups/quorate-" + c.stamp()
 	return Step{

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// The copy survives a kill of the stack, and could replace the CIB of the node's next cluster.
+// When cibd cannot write to disk, it keeps the CIB in /run, where the file remains if the daemons are killed. The
+// setup must delete that copy, or it could replace the CIB of the next cluster that the node joins.
 func TestMovingFilesAsideRemovesTheUnsavedCIB(t *testing.T) {
 	root := t.TempDir()
 	unsaved := filepath.Join(root, "run/quorate/cib-unsaved")

@@ -13,9 +13,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// RemovalSkipsFencing reports whether a node may still run resources that the cluster would start elsewhere, without
-// fencing the node, once the node is removed. That is true of a lost node, and of a node that has left its resources
-// running because they were in maintenance or unmanaged. Fence devices are ignored, because they have no process.
+// RemovalSkipsFencing reports whether removing a node would bypass fencing while the node may still be running
+// resources. The cluster would then start those resources a second time on other nodes.
+//
+// This applies to a lost node, and to a node that shut down while its resources were in maintenance or unmanaged.
+// Fence devices are ignored, because they have no process.
 func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 	isService := func(r *status.Resource) bool { return r == nil || !r.Is(status.FenceDevice) }
 	namesService := func(id string) bool { return isService(c.FindResource(id, status.MatchBasename)) }
@@ -23,7 +25,8 @@ func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 		(n.Unclean || slices.ContainsFunc(n.Running, isService) || slices.ContainsFunc(n.Unprobed, namesService))
 }
 
-// checkVacatedStep returns a step that fails if the named node may still run resources. It reads the CIB on the host via.
+// checkVacatedStep returns a step that fails if the named node may still be running resources. The "via" argument
+// names the host on which to query the CIB.
 func (c Cluster) checkVacatedStep(via, name string) Step {
 	check := func(ctx context.Context, host string) error {
 		out, err := c.Fleet.Output(ctx, host, "cibadmin", "--query")
