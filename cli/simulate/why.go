@@ -29,7 +29,8 @@ func (f *flags) defineWhyFlag(fs *pflag.FlagSet) {
 func (f *flags) explain(root *etree.Element) error {
 	o := f.o
 	o.Simulate, o.Process, o.Scores, o.Utilization, o.Quiet = false, false, false, false, true
-	// With the options above, this only injects the events into the CIB.
+	// Apply the injected events, such as node failures, to the CIB. The options set above disable the rest of the
+	// simulation.
 	if _, err := simulate.Simulate(root, o); err != nil {
 		return exit.Errorf(exit.DataErr, "crm_simulate: %s", err)
 	}

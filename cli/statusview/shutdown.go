@@ -56,9 +56,9 @@ func (v *View) shutdownBlockersText(n *status.Node) string {
 	return "waiting for " + strings.Join(list, "; ")
 }
 
-// whyRunning returns the text for a resource that a node's shutdown is waiting for. If the resource
-// failed to stop, the text includes advice. The result is otherwise "" for an unmanaged resource,
-// because the shutdown does not wait for it.
+// whyRunning describes a resource that is delaying a node's shutdown. If the resource failed to stop, it returns the
+// reason and advice. If not, it returns the resource's ID, or "" for an unmanaged resource, which does not delay a
+// shutdown.
 func (v *View) whyRunning(r *status.Resource, n *status.Node) string {
 	for _, f := range v.Cluster.Failed {
 		if f.Rsc == r && f.Node == n && f.Task == "stop" {

@@ -154,7 +154,7 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	case "deregister-level":
 		return editCIB(ctx, io, o.deregisterLevel)
 	case "fence", "reboot", "unfence", "confirm":
-		if io.Env("CIB_shadow") != "" { // a script that has set CIB_file may still need to fence
+		if io.Env("CIB_shadow") != "" { // refuse only for shadow copies; scripts that set CIB_file may need to fence
 			return cibsource.RequireCluster(io)
 		}
 	}
