@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// detachedAgent starts a daemon through a login shell, which clears the environment and may move
-// the daemon to another cgroup. Its stop does not know the daemon, as if the PID file were not
-// written yet. A repeated start, as after a crash of lrmd, succeeds at once.
+// detachedAgent is a resource agent that loses track of its daemon. It starts the daemon through a login shell, which
+// clears the environment and may move the daemon to another cgroup. Its stop action leaves the daemon running, as if
+// the PID file had not been written yet. A repeated start, as after a crash of lrmd, succeeds at once.
 const detachedAgent = `#!/bin/sh
 state=/run/$OCF_RESOURCE_INSTANCE.state
 case $1 in
@@ -30,7 +30,7 @@ meta-data) echo '<resource-agent name="Detached"><version>1.0</version><paramete
 esac
 `
 
-func TestDaemonOfUnfinishedStartDoesNotOutliveTheStop(t *testing.T) {
+func TestStopKillsDaemonLeftByUnfinishedStart(t *testing.T) {
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	if err := n.WriteFile("/usr/lib/ocf/resource.d/lab/Detached", 0o755, detachedAgent); err != nil {

@@ -12,7 +12,8 @@ import (
 
 const slowAgentPath = "/usr/lib/ocf/resource.d/heartbeat/Slow"
 
-// The agent does its work in another session, as it would with su, so that work outlives the executor.
+// A resource must move without fencing and without running twice, even if lrmd restarts during both the stop and the
+// start. The test agent runs its commands in a new session, as su does, so they keep running when lrmd dies.
 func TestMoveSurvivesRestartsOfBothExecutors(t *testing.T) {
 	agent := fmt.Sprintf(`#!/bin/sh
 held() { ip address show lo | grep -q %s; }
@@ -39,7 +40,8 @@ esac
 			}
 			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "off")
 			c.awaitLine(c.Node(1), "ip address show lo", floatingIP.String())
-			time.Sleep(4 * time.Second) // The witness notices if an interrupted start completes late.
+			// Keep watching for a duplicate address, in case an interrupted start completes late.
+			time.Sleep(4 * time.Second)
 			if r := c.Fence().Records(); len(r) > 0 {
 				t.Errorf("%s was fenced", r[0].Node)
 			}

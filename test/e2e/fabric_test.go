@@ -56,7 +56,8 @@ property fencing-check-interval=5s`)
 			runsOn("node3")
 			keys("two", "node1 node2 node3")
 
-			// Only the agent's status action can tell a new controller that its node has lost a key.
+			// Remove node3's disk reservation keys and restart its controller. The new controller must detect the
+			// loss so that the node is unfenced again. Its only way to find out is the fence agent's status action.
 			c.awaitIdle()
 			c.run(three, "sh", "-c", "rm $(grep -rl node3 /run/lab/disks/one /run/lab/disks/two)")
 			c.run(three, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "quorate-crmd")

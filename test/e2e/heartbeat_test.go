@@ -181,9 +181,8 @@ func TestClusterPassesHeartbeatAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// The next step deliberately causes a split brain, which this cluster cannot prevent without
-	// fencing. Check first that no resource has run on two nodes so far. The check resumes with a
-	// new witness after that step.
+	// Check now that no resource has run on two nodes so far. The next step deliberately causes a split brain, which
+	// this cluster cannot prevent without fencing. The watch for duplicate resources starts over after that step.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
 		t.Errorf("these resources were active on more than one node: %v", twice)
 	}

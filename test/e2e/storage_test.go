@@ -77,7 +77,8 @@ func TestNodeSavesCIBWhenDiskBecomesWritable(t *testing.T) {
 	c.awaitStored(node, `name="after"`)
 }
 
-// The active node dies while every sync on the DC's disk takes 4 s.
+// A slow disk on the DC must not delay a failover. The test makes every fsync on the DC take 4 s, and then powers off
+// the node that runs the service.
 func TestSlowDiskOnDCDoesNotDelayRecovery(t *testing.T) {
 	if _, err := exec.LookPath("strace"); err != nil {
 		t.Skip("this test requires strace to simulate a slow disk")

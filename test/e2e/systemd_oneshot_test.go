@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A oneshot service has no process that systemd could kill, so only its stop command can stop it. systemd reports
-// the stop job as done even if that command fails.
+// A oneshot service must not move to another node if its ExecStop= command fails, even though systemd reports the
+// stop job as done. The service has no process that systemd could kill, so only that command can stop it.
 func TestOneshotUnitDoesNotMoveIfItsStopCommandFails(t *testing.T) {
 	units := []struct {
 		name, stop string

@@ -14,7 +14,8 @@ func daemonScript(stop string) string {
 	return "#!/bin/sh\npid=/run/${0##*/}.pid\ncase $1 in\nstart) sleep infinity & echo $! >$pid ;;\nstop) " + stop + " ;;\nesac\n"
 }
 
-// These units are common or merely sloppy. All of them do stop, so none may get its node fenced.
+// Common systemd units and init scripts, including sloppy ones, must move to another node without causing fencing.
+// Each service in this test really does stop.
 func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 1"),
@@ -48,7 +49,7 @@ func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 	}
 }
 
-// systemd does not kill the daemon of an init script.
+// If an init script fails to stop its daemon, the node must be fenced, because systemd does not kill that daemon.
 func TestDaemonThatSurvivesItsInitScriptCausesFencing(t *testing.T) {
 	if !moveAddressUnit(t, map[string]string{"/etc/init.d/vip": daemonScript("exit 1")}, "true") {
 		t.Error("the service moved while its daemon was running")

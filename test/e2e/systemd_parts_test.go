@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Debian's postgresql.service and ceph.target run nothing themselves. Their servers are units with
-// PartOf=, which systemd stops only after it has reported the stop job as done.
+// Stopping a systemd resource must wait for the units that are tied to it with PartOf=, which systemd stops only
+// after it has reported the stop job as done. Debian's postgresql.service and ceph.target depend on this, because
+// their actual servers are such units.
 func TestSystemdStopWaitsForPartOfUnits(t *testing.T) {
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"
 	c := newCluster(t, 1)

@@ -23,8 +23,9 @@ var quickUnitTests = []string{
 	"TestUnitWithoutMainProcessRunsOnceIfItsStopFails/generated",
 }
 
-// clusterWithUnits starts two nodes with fencing. Each file is a unit, or a program if its name is a path.
-// It skips the test unless the test is one of quickUnitTests or the safety suite is running.
+// clusterWithUnits starts two nodes with fencing and installs the given files on them. A file with an absolute path
+// is installed as an executable, and any other file as a systemd unit. The test is skipped unless it is listed in
+// quickUnitTests or the safety suite is running.
 func clusterWithUnits(t *testing.T, files map[string]string) *cluster {
 	t.Helper()
 	if os.Getenv("QUORATE_SAFETY") == "" && !slices.Contains(quickUnitTests, t.Name()) {
@@ -65,8 +66,9 @@ func (c *cluster) awaitResourceOn(id string, n *lab.Node) {
 	c.awaitStatus(n, formTimeout, id+" runs on "+n.Name, func(s *lab.Status) error { return s.RunsOn(id, n.Name) })
 }
 
-// When a machine shuts down, systemd queues a stop job for every unit. Some of those jobs wait for the cluster's
-// own units, for example through sockets.target or local-fs.target, while the cluster waits for them.
+// Shutting down a machine with healthy systemd resources must not cause fencing. The risk is a deadlock. At shutdown,
+// systemd queues a stop job for every unit. A resource's job may wait for the cluster daemons to exit, for example
+// through sockets.target or local-fs.target, while the daemons wait for that resource to stop.
 func TestShutdownWithHealthyUnitsCausesNoFencing(t *testing.T) {
 	files := map[string]string{
 		"app.service":    idleService,
@@ -105,7 +107,8 @@ func TestMachineShutdownKeepsTheOrderOfUnits(t *testing.T) {
 		"db.service":       server,
 		"suite.service":    "[Unit]\nWants=suite-db.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
 		"suite-db.service": "[Unit]\nPartOf=suite.service\nAfter=suite.service\n" + server,
-		// On Debian, this library passes every action to the unit with the script's name.
+		// On Debian, sourcing init-functions redirects every action of the script to the systemd unit of the same
+		// name.
 		"/etc/init.d/db": "#!/bin/sh\n. /lib/lsb/init-functions\nexit 1\n",
 	}
 	for _, tc := range []struct{ name, agent, before, command string }{

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// These units hold the floating address, so the witness fails a test if one of them is in effect on two nodes.
+// The test units run these commands to add and remove the floating IP address. The test harness watches that address,
+// so a test fails if its unit is ever active on two nodes.
 var (
 	addAddressCommand    = "ip address add " + floatingIP.String() + "/32 dev lo"
 	deleteAddressCommand = "ip address del " + floatingIP.String() + "/32 dev lo"
@@ -21,7 +22,8 @@ func addressUnit(typ, stop string) string {
 	return "[Service]\nType=" + typ + "\nRemainAfterExit=yes\nExecStart=" + addAddressCommand + "\nExecStop=" + stop + "\n"
 }
 
-// moveAddressUnit starts the unit on node1, runs a command there, and moves the unit. The node may get fenced.
+// moveAddressUnit starts the systemd resource "vip" on node1, runs a command there, and then moves the resource to
+// node2. It reports whether a node was fenced.
 func moveAddressUnit(t *testing.T, files map[string]string, command string) (fenced bool) {
 	t.Helper()
 	c := clusterWithUnits(t, files)
@@ -29,11 +31,12 @@ func moveAddressUnit(t *testing.T, files map[string]string, command string) (fen
 	c.run(c.Node(1), "sh", "-c", command)
 	c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
 	c.awaitResourceOn("r0", c.Node(2))
-	time.Sleep(time.Second) // Let the witness take a sample.
+	time.Sleep(time.Second) // Give the test harness time to notice a duplicate address.
 	return len(c.Fence().Records()) > 0
 }
 
-// systemd can make a unit inactive without running its ExecStop= command.
+// systemd can mark a unit as inactive without running its ExecStop= command, for example if the unit was masked or
+// its file was removed. Moving the resource must still not leave it active on two nodes.
 func TestUnitRunsOnceIfItsStopCommandIsSkipped(t *testing.T) {
 	unit := addressUnit("oneshot", deleteAddressCommand)
 	for name, command := range map[string]string{
@@ -47,8 +50,8 @@ func TestUnitRunsOnceIfItsStopCommandIsSkipped(t *testing.T) {
 	}
 }
 
-// With RemainAfterExit=yes, a service of any type can lack a main process. So do the units that systemd
-// generates for init scripts.
+// A service without a main process must not become active on two nodes when its stop command fails. This covers
+// services of any type with RemainAfterExit=yes, and the units that systemd generates for init scripts.
 func TestUnitWithoutMainProcessRunsOnceIfItsStopFails(t *testing.T) {
 	for _, typ := range []string{"oneshot", "simple", "forking"} {
 		t.Run(typ, func(t *testing.T) {
@@ -60,7 +63,8 @@ func TestUnitWithoutMainProcessRunsOnceIfItsStopFails(t *testing.T) {
 	})
 }
 
-// BindsTo= and Requires= pass a stop on to a worker just as PartOf= does.
+// When a unit stops, systemd also stops the units that depend on it through PartOf=, BindsTo= or Requires=. The
+// cluster must wait for those units before it starts the resource on another node.
 func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 	for _, tie := range []string{"PartOf", "BindsTo", "Requires"} {
 		t.Run(tie, func(t *testing.T) {
@@ -73,7 +77,8 @@ func TestSystemdStopWaitsForBoundUnits(t *testing.T) {
 	}
 }
 
-// A clean restart of the executor leads to a probe, which must not take a unit whose stop has failed for stopped.
+// A unit that failed to stop must not start on another node just because the executor restarts. A clean restart
+// triggers a probe, and that probe must not report the unit as stopped.
 func TestFailedUnitStopOutlastsExecutorRestart(t *testing.T) {
 	for name, command := range map[string]string{
 		"no restart":    "true",

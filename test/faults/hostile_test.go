@@ -119,8 +119,8 @@ func TestClusterSurvivesImpostorNode(t *testing.T) {
 	}
 }
 
-// A machine on the same network uses a different key or a different cluster name.
-// See fault N14 in docs/design/messaging-faults.md.
+// The cluster must ignore a machine on the same network that uses a different key or cluster name. See fault N14 in
+// docs/design/messaging-faults.md.
 func TestForeignClusterIsIgnored(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, what := range []string{"key", "name"} {
@@ -145,9 +145,8 @@ func TestForeignClusterIsIgnored(t *testing.T) {
 	}
 }
 
-// All captured frames are sent again, including those from before a node restarted. Each
-// frame is also reflected back to its sender.
-// See fault N15 in docs/design/messaging-faults.md.
+// Replayed packets must not disturb the ring. The test resends all captured frames, including those from before a
+// node restarted, and also reflects each frame back to its sender. See fault N15 in docs/design/messaging-faults.md.
 func TestReplayedPacketsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -184,9 +183,8 @@ func swapAddresses(f []byte) []byte {
 	return hub.UDP(net.HardwareAddr(f[:6]), net.HardwareAddr(f[6:12]), netip.AddrPortFrom(dst, ringPort), netip.AddrPortFrom(src, ringPort), hub.Payload(f))
 }
 
-// Random datagrams of many sizes arrive, both from the addresses of members and from other
-// addresses.
-// See fault N16 in docs/design/messaging-faults.md.
+// Random datagrams of many sizes must not disturb the ring, even if they come from a member's address. See fault N16
+// in docs/design/messaging-faults.md.
 func TestRandomDatagramsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	x := c.addOutsider("stranger")
@@ -221,8 +219,8 @@ func TestRandomDatagramsAreIgnored(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// The ring's UDP port is flooded with garbage.
-// See fault N17 in docs/design/messaging-faults.md.
+// A daemon's UDP port is flooded with garbage. The ring must not change, and the daemon's memory use must stay
+// bounded. See fault N17 in docs/design/messaging-faults.md.
 func TestRingSurvivesPacketFlood(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, size := range []int{20, 1400} {

@@ -42,8 +42,8 @@ func (n *node) setCgroupLimit(kind, file, value string) {
 	}
 }
 
-// The monotonic and boot clocks of the nodes differ by years.
-// See fault T4 in docs/design/messaging-faults.md.
+// The ring must work even if the nodes' monotonic and boot clocks differ by years. See fault T4 in
+// docs/design/messaging-faults.md.
 func TestRingToleratesDifferentMonotonicClocks(t *testing.T) {
 	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})
@@ -86,8 +86,8 @@ func TestQuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A daemon shares its CPU cgroup with 200 busy loops.
-// See fault T5 in docs/design/messaging-faults.md.
+// A daemon shares its CPU cgroup with 200 busy loops. The other nodes must keep quorum, and all nodes must be on one
+// ring after the load ends. See fault T5 in docs/design/messaging-faults.md.
 func TestDaemonToleratesHighCPULoad(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})

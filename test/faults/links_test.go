@@ -71,8 +71,8 @@ func (n *node) setInterfaceUp(l int, yes bool) {
 	})
 }
 
-// An interface goes down and up again, or its address is removed and added again.
-// See fault N13 in docs/design/messaging-faults.md.
+// A node must leave the ring when its interface goes down or loses its address, and must rejoin after the repair. See
+// fault N13 in docs/design/messaging-faults.md.
 func TestNodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, what := range []string{"interface", "address"} {

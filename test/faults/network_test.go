@@ -133,10 +133,9 @@ func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// One link works in only one direction. The longer test TestRingsStabilizeWithAnyOneWayLinks
-// covers more cases: every way to block one or two directions among three nodes, a node that cannot
-// send, and a node that cannot receive.
-// See fault N3 in docs/design/messaging-faults.md.
+// The rings must become stable if one link works in only one direction. The longer test
+// TestRingsStabilizeWithAnyOneWayLinks covers more cases: every way to block one or two directions among three nodes,
+// a node that cannot send, and a node that cannot receive. See fault N3 in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.checkOneWayCuts(map[[2]int]bool{{1, 3}: true}, 2)
@@ -172,9 +171,8 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 	return out
 }
 
-// Connectivity is not transitive: some nodes cannot reach each other, although they can
-// reach a common peer.
-// See fault N4 in docs/design/messaging-faults.md.
+// The rings must become stable even if some nodes cannot reach each other but can reach a common peer. See fault N4
+// in docs/design/messaging-faults.md.
 func TestRingsStabilizeWithPartialConnectivity(t *testing.T) {
 	skipUnlessRequested(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
@@ -227,8 +225,8 @@ func TestFlappingLinkCausesFewRingChanges(t *testing.T) {
 	}
 }
 
-// The nodes are disconnected one by one, and reconnected one by one in a different order.
-// See fault N6 in docs/design/messaging-faults.md.
+// The nodes are disconnected one by one, and reconnected one by one in a different order. They must end up on one
+// ring again. See fault N6 in docs/design/messaging-faults.md.
 func TestNodesReconnectInDifferentOrder(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
@@ -277,8 +275,8 @@ func TestRingToleratesPacketLoss(t *testing.T) {
 	}
 }
 
-// All packets are lost during bursts that are shorter than the token timeout.
-// See fault N8 in docs/design/messaging-faults.md.
+// The ring must tolerate bursts of total packet loss that are shorter than the token timeout. See fault N8 in
+// docs/design/messaging-faults.md.
 func TestRingToleratesShortOutages(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
@@ -304,8 +302,8 @@ func TestRingToleratesShortOutages(t *testing.T) {
 	}
 }
 
-// The network delays, reorders and duplicates packets.
-// See fault N9 in docs/design/messaging-faults.md.
+// The ring must tolerate a network that delays, reorders and duplicates packets. See fault N9 in
+// docs/design/messaging-faults.md.
 func TestRingToleratesDelayedAndDuplicatePackets(t *testing.T) {
 	skipUnlessRequested(t)
 	ms := time.Millisecond

@@ -49,8 +49,8 @@ func (c *cluster) checkQuorateSince(since time.Time, nodes ...*node) {
 	}
 }
 
-// The daemon is killed and then restarted as its systemd unit would restart it.
-// See fault P1 in docs/design/messaging-faults.md.
+// The daemon is killed and then restarted as its systemd unit would restart it. It must rejoin the ring. See fault P1
+// in docs/design/messaging-faults.md.
 func TestKilledDaemonRejoins(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.awaitProgress(formLimit, c.nodes...)
@@ -168,9 +168,8 @@ func TestNewRingFormsAfterPowerLoss(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// Nodes lose power at random moments, including during the membership change that follows
-// the loss of another node.
-// See fault P5 in docs/design/messaging-faults.md.
+// Nodes lose power at random moments, including during the membership change that follows the loss of another node.
+// The survivors must form a ring each time. See fault P5 in docs/design/messaging-faults.md.
 func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
@@ -194,8 +193,8 @@ func TestRingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// All nodes are powered off and then started one by one, in every possible order.
-// See fault P6 in docs/design/messaging-faults.md.
+// All nodes are powered off and then started one by one. The cluster must form again for every start order. See fault
+// P6 in docs/design/messaging-faults.md.
 func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, wait := range []bool{false, true} {
@@ -239,8 +238,8 @@ func TestClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 	}
 }
 
-// A node reboots before the other nodes notice that it is gone.
-// See fault P7 in docs/design/messaging-faults.md.
+// A node reboots before the other nodes notice that it is gone. It must rejoin the ring. See fault P7 in
+// docs/design/messaging-faults.md.
 func TestNodeRejoinsAfterFastReboot(t *testing.T) {
 	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
@@ -263,8 +262,8 @@ func TestNodeRejoinsAfterFastReboot(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// All processes of a node are frozen and later thawed.
-// See fault P8 in docs/design/messaging-faults.md.
+// All processes of a node are frozen and later thawed. The other nodes must keep quorum, and the node must be in the
+// ring afterward. See fault P8 in docs/design/messaging-faults.md.
 func TestFrozenNodeResumesSafely(t *testing.T) {
 	skipUnlessRequested(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// formStaggeredRing forms a ring with the daemon's token timeout extension. The nodes start at
-// different times, so their link timers are not aligned. It also returns the nodes in random order.
+// formStaggeredRing forms a ring whose nodes start at different times, so that their link timers are not aligned. As
+// in the real daemon, the token timeout may be extended. It returns the cluster and a shuffled list of its nodes.
 func formStaggeredRing(t *testing.T, seed uint64, nodes int) (*cluster, []*node) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -42,9 +42,9 @@ func isRingOf(nodes []*node) bool {
 	return !slices.ContainsFunc(nodes, func(n *node) bool { return n.ring != nodes[0].ring || len(n.membs) != len(nodes) })
 }
 
-// One node loses two of its peers at once. All other nodes hear each other, so they must stay
-// together. Their ring must be ready before the shortest recommended quorum lease expires.
-func TestNodeWithTwoBrokenLinksIsTheOnlyLoss(t *testing.T) {
+// One node loses its links to two peers at once. Only that node may leave the ring, because all other nodes can still
+// reach each other. They must form the new ring before the shortest recommended quorum lease expires.
+func TestOnlyTheNodeWithTwoBrokenLinksLeavesTheRing(t *testing.T) {
 	for _, bothWays := range []bool{true, false} {
 		for seed := range uint64(40) {
 			c, nodes := formStaggeredRing(t, seed, 4+int(seed%2))
@@ -65,8 +65,9 @@ func TestNodeWithTwoBrokenLinksIsTheOnlyLoss(t *testing.T) {
 	}
 }
 
-// The first report of a dead node must be accepted at once. A report of two dead nodes must be
-// accepted when it is repeated, and the node that made it must stay in the ring.
+// Crashed nodes must be removed without waiting for the consensus timeout. If a member reports one peer as dead, the
+// others must accept that at once. If it reports two peers, they must accept the report once it is repeated. The
+// reporting member must stay in the ring.
 func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	const formation = 10 * time.Millisecond
 	for seed := range uint64(40) {
@@ -87,9 +88,9 @@ func TestDeadNodesAreRemovedWithoutWaitingForConsensus(t *testing.T) {
 	}
 }
 
-// Two sites with two nodes each lose their connection, and a fifth node still hears both. The fifth
-// node must form a majority with one whole site, although the members of the other site answer it.
-func TestBridgeNodeKeepsAMajority(t *testing.T) {
+// Two sites with two nodes each are cut off from each other, but a fifth node can still reach all four nodes. The
+// fifth node must form a three-node ring with one site, even though it keeps receiving packets from the other site.
+func TestNodeThatReachesBothSitesFormsMajorityWithOne(t *testing.T) {
 	for seed := range uint64(40) {
 		c, nodes := formStaggeredRing(t, seed, 5)
 		for _, a := range nodes[:2] {

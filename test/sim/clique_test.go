@@ -102,8 +102,8 @@ func ringSizes(rings string) []int {
 	return sizes
 }
 
-// Only one of two nodes can stay in the ring if the link between them fails. The other one is being
-// fenced from then on, so it must not take the place of the node that stayed.
+// If the link between two nodes fails, one of them is excluded from the ring. That choice must be stable: the cluster
+// starts to fence the excluded node, so that node must not later rejoin and displace the other.
 func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 	for seed := range uint64(40) {
 		c, _ := formEncryptedRing(t, seed, 3)
@@ -121,7 +121,8 @@ func TestExcludedNodeDoesNotReplaceAMember(t *testing.T) {
 	}
 }
 
-// A split into two pairs heals except for one link. The two rings must not keep refusing each other.
+// Four nodes are partitioned into two pairs, and then all links but one are repaired. Three of the nodes must form a
+// ring, instead of staying in two rings that refuse to merge.
 func TestTwoPairsFormAMajorityDespiteABrokenLink(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formEncryptedRing(t, seed, 4)

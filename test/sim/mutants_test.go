@@ -126,7 +126,7 @@ var mutants = []mutant{
 	{"penalties never expire", "penalty.go", "e.until = now + min(unit<<min(over-1, 10), penaltyMax)", "e.until = now + time.Hour", "one ring after the faults", ""},
 	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksProduceStableRings$"},
 	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// requestReports requests", "	return nil\n}\n\n// requestReports requests", "", "^TestOneWayLinksProduceStableRings$"},
-	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestNodeWithTwoBrokenLinksIsTheOnlyLoss$"},
+	{"the first accuser always wins", "clique.go", "return len(accused) > 1", "return false", "", "^TestOnlyTheNodeWithTwoBrokenLinksLeavesTheRing$"},
 	{"an accusation of dead nodes stays in doubt", "clique.go", "accused = accused.filter(c.consensus.has)", "_ = accused", "", "^TestDeadNodesAreRemovedWithoutWaitingForConsensus$"},
 	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
 	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "", "^TestVitalPacketsUseAllLinksEvenWithoutSignsOfLoss$"},

@@ -31,7 +31,7 @@ type voteState struct {
 	lost    bool               // some members disappeared without a clean leave
 	after   time.Duration      // earliest time to act on the new ring
 	stayed  []messaging.NodeID // members of the last view that have been in every ring since
-	settled uint64             // value of tokens from which the new ring may extend the lease
+	settled uint64             // the token count at which the new ring may begin to renew the quorum lease
 	holding bool               // the sync message is being held back
 
 	// State used by the checker.

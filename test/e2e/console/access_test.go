@@ -30,8 +30,8 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// The console does not check permissions for this request; only the controller does. If the
-	// request is rejected, the console must have passed the user's identity to the controller.
+	// Check that the console passes the user's identity to the controller. Only the controller checks permissions for
+	// this request, so a rejection proves that the identity arrived.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}

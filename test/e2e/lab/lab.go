@@ -129,7 +129,8 @@ func (l *Lab) Fence() *Fence { return l.fence }
 
 // Renew powers off all nodes and resets their disks to the initial state. It does not boot them.
 func (l *Lab) Renew(ctx context.Context) error {
-	// The switch is reset last, because the nodes of the previous test can send requests until they are killed.
+	// Reset the simulated fence device last, because the nodes of the previous test can send it requests until they
+	// are killed.
 	defer l.fence.reset()
 	var g errgroup.Group
 	for _, n := range l.nodes {

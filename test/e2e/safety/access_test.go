@@ -31,8 +31,8 @@ case $in in
 esac
 `
 
-// startWithSharedDisk starts three nodes with storage fencing, and waits until the service runs on node3. The controller
-// of node1 has its own supervisor. The fencing log is empty afterward.
+// startWithSharedDisk starts three nodes with storage fencing, waits until the service runs on node3, and clears the
+// fencing log. It runs node1's controller separately from the other daemons, so that a test can restart it.
 func startWithSharedDisk(t *testing.T, deviceParams, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -51,7 +51,8 @@ func startWithSharedDisk(t *testing.T, deviceParams, config string) *cluster {
 	return c
 }
 
-// checkUnfencedWithoutService waits until node3 is unfenced, and checks that the service was not running there then.
+// checkUnfencedWithoutService waits until node3 is unfenced. It checks that the service had stopped on node3 before
+// the node regained access to the disk.
 func (c *cluster) checkUnfencedWithoutService() {
 	c.t.Helper()
 	lab.Until(c.t, 2*limit, "node3 is unfenced", c.fileContains("fencing.log", "on node3"))
@@ -61,7 +62,7 @@ func (c *cluster) checkUnfencedWithoutService() {
 	c.awaitService(3)
 }
 
-func TestMemberIsUnfencedAfterAnAgentOutlivesItsController(t *testing.T) {
+func TestNodeIsUnfencedIfFenceAgentActsAfterControllerCrash(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_off_timeout=10s pcmk_reboot_timeout=10s", "location monitor disk 100: node1")
 	c.write("hold-fencing", 0o644, "")
 	c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
@@ -73,7 +74,7 @@ func TestMemberIsUnfencedAfterAnAgentOutlivesItsController(t *testing.T) {
 	c.checkUnfencedWithoutService()
 }
 
-func TestNodeIsNotUnfencedUnderItsServiceIfOnlyTheDeviceKnowsOfTheFencing(t *testing.T) {
+func TestServiceStopsBeforeUnfencingAfterUnrecordedLossOfDiskAccess(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
 	c.awaitIdle(2)
@@ -88,7 +89,7 @@ func TestNodeIsNotUnfencedUnderItsServiceIfOnlyTheDeviceKnowsOfTheFencing(t *tes
 	c.checkUnfencedWithoutService()
 }
 
-func TestNodeThatOnlyLacksItsDisksSurvivesRestartsOfItsStack(t *testing.T) {
+func TestNodeWithoutDiskAccessRejoinsAfterDaemonRestarts(t *testing.T) {
 	c := startWithSharedDisk(t, "", "")
 	c.loadConfig(2, "property maintenance-mode=true")
 	c.awaitIdle(2)
@@ -103,7 +104,7 @@ func TestNodeThatOnlyLacksItsDisksSurvivesRestartsOfItsStack(t *testing.T) {
 	c.checkUnfencedWithoutService()
 }
 
-func TestSplitWithoutAFencingRestartsNothing(t *testing.T) {
+func TestPartitionThatHealsBeforeFencingRestartsNothing(t *testing.T) {
 	c := startWithSharedDisk(t, "pcmk_delay_base=60s", "property no-quorum-policy=freeze")
 	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")
 	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")

@@ -182,7 +182,7 @@ func (c *cluster) signal(node int, daemons string, sig syscall.Signal) {
 	cmd := c.running[supervisor{node, daemons}]
 	c.check(cmd.Process.Signal(sig))
 	timer := time.AfterFunc(2*limit, func() { _ = cmd.Process.Kill() })
-	_ = cmd.Wait() // The exit status follows from the signal.
+	_ = cmd.Wait() // The exit status does not matter after a signal.
 	if !timer.Stop() {
 		c.t.Fatalf("%s of %s did not exit", daemons, name(node))
 	}
@@ -201,7 +201,7 @@ func (c *cluster) powerOff(nodes ...int) {
 	for _, sig := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 		for _, n := range nodes {
 			for _, pid := range bare.Processes(c.path(name(n)), "") {
-				_ = syscall.Kill(pid, sig) // It may have exited already.
+				_ = syscall.Kill(pid, sig) // The process may have exited already.
 			}
 		}
 	}

@@ -41,7 +41,8 @@ func (c *cluster) logNodes() {
 	c.t.Logf("fenced: %q, service on %v\n%s%s%s", c.read("fencing.log"), c.activeNodes(), status, entries, states)
 }
 
-// editNodeList applies pairs of replacements to the corosync.conf of node1, and gives the result to the nodes.
+// editNodeList writes an edited copy of node1's corosync.conf to the given nodes. The edits are pairs of old and new
+// strings.
 func (c *cluster) editNodeList(pairs []string, nodes ...int) {
 	text := strings.NewReplacer(pairs...).Replace(c.read("node1" + ringConf))
 	for _, n := range nodes {
@@ -49,7 +50,7 @@ func (c *cluster) editNodeList(pairs []string, nodes ...int) {
 	}
 }
 
-// installNode4 gives a new machine the files of node1.
+// installNode4 sets up a new machine, node4, with copies of node1's corosync.conf, cluster key and fence agent.
 func (c *cluster) installNode4() {
 	c.write("node4/etc/hostname", 0o644, "node4\n")
 	c.write("node4"+ringConf, 0o644, c.read("node1"+ringConf))
@@ -76,13 +77,15 @@ func (c *cluster) wantOnlyFenced(target string) {
 	}
 }
 
-// A new node gets the ID of the last node in the list if that one is deleted first.
+// replacementOrders lists two command sequences that replace node3 with node4. If node4 is added first, it gets a new
+// node ID. If node3 is deleted first, node4 reuses node3's ID.
 var replacementOrders = map[string][]string{
 	"new ID":    {"add-node 127.0.0.14 node4", "del-node node3"},
 	"reused ID": {"del-node node3", "add-node 127.0.0.14 node4"},
 }
 
-// replaceUnfencedNode3 cuts node3 off while it cannot be fenced, and then changes the node list.
+// replaceUnfencedNode3 makes the fencing of node3 fail and disconnects that node, so that it stays unclean. It then
+// edits the node list with the given "crm corosync" commands.
 func (c *cluster) replaceUnfencedNode3(commands []string) {
 	c.breakOutletOfNode3()
 	c.isolateNode3()
@@ -210,7 +213,7 @@ func TestReplacementIsFencedUnderItsOwnName(t *testing.T) {
 		if reload {
 			c.run(1, "corosync-cfgtool -R")
 		}
-		c.installNode4() // It has the ID and the address of node3.
+		c.installNode4() // Node4 takes over the ID and the address of node3.
 		c.start(4)
 		c.loadConfig(1, "location new-home svc 100: node4")
 		c.awaitService(4)
@@ -220,7 +223,7 @@ func TestReplacementIsFencedUnderItsOwnName(t *testing.T) {
 	})
 }
 
-func TestEntryOfPingNodeHidesNoOtherNode(t *testing.T) {
+func TestPingNodeEntryDoesNotHideClusterNode(t *testing.T) {
 	eachCase(t, map[string]string{"none": "", "ping": `<node id="9" uname="router" type="ping"/>`}, func(c *cluster, entry string) {
 		c.restoreBackup([]string{`<node id="3"`, entry + `<node id="3"`})
 		c.pause(3 * time.Second)

@@ -11,9 +11,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Without fencing, a node whose CIB daemon stays away stops its resources and leaves. If the administrator puts it in
-// maintenance during those stops, it must either stay or complete them.
-func TestMaintenanceDuringWithdrawalStartsNoSecondInstance(t *testing.T) {
+// If fencing is disabled and a node's CIB daemon stays down, the node stops its resources and leaves the cluster.
+// This test puts the node into maintenance while the resources are stopping. The node must either stay in the cluster
+// or finish stopping them. Otherwise a resource would run on two nodes.
+func TestMaintenanceOnLeavingNodeDoesNotDuplicateService(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			c := newClusterForOutage(t, "cibd", noFencing+service+

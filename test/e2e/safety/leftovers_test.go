@@ -56,8 +56,12 @@ monitor) [ -e "$file" ] || exit 7; exit "$(cat "$file")" ;;
 esac
 `
 
-// An older release records a reload as a start, without the role. The history of a remote node outlasts the upgrade of
-// the cluster nodes, so only the monitor's record shows that the instance is promoted. Maintenance mode deletes that record.
+// A promoted instance on a remote node must stay promoted after a reload, an upgrade of the cluster nodes and a
+// period in maintenance mode.
+//
+// The risk comes from an older release, which records a reload as a plain start. That history entry survives the
+// upgrade because it belongs to a remote node. Only the monitor's entry then shows that the instance is promoted, and
+// maintenance mode deletes the monitor's entry.
 func TestReloadedRemoteInstanceStaysPromotedAfterUpgrade(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct {
@@ -99,8 +103,8 @@ func TestReloadedRemoteInstanceStaysPromotedAfterUpgrade(t *testing.T) {
 	}
 }
 
-// promoteOnRemote starts three cluster nodes and the remote node node4 from the given directories. It leaves db
-// promoted on node4, with equal promotion scores on all nodes.
+// promoteOnRemote starts three cluster nodes and a remote node, node4, using the programs in the given directories.
+// When it returns, the resource "db" is promoted on node4, and all nodes have the same promotion score.
 func (c *cluster) promoteOnRemote(clusterBin, remoteBin string) {
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
@@ -122,8 +126,9 @@ clone dbs db meta promotable=true`)
 	}
 }
 
-// A DC records a digest of each unfencing device when it unfences a node. Its successor must accept the digest of a
-// disabled device, or it restarts all resources in order to unfence their nodes again.
+// A change of DC must not restart resources when an unfencing device is disabled. When a DC unfences a node, it
+// records a digest for each unfencing device. The next DC must accept the digest recorded for the disabled device.
+// Otherwise it would unfence the nodes again, which restarts all their resources.
 func TestDisabledUnfencingDeviceRestartsNothingWhenDCChanges(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	for title, tc := range map[string]struct{ dc, others string }{

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A loaded value replaces the current one, even if the text has more attribute sets than the node.
+// Loading a node definition must update an existing attribute, even if the new definition puts that attribute in a
+// second attribute set that the node does not have yet.
 func TestLoadedNodeAttributeTakesEffectFromAnySet(t *testing.T) {
 	eachCase(t, map[string]string{"control": "", "second set": "attributes "}, func(c *cluster, separator string) {
 		c.loadConfig(1, "node node3 attributes rack=1 standby=off")

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// If an agent can reload all of its parameters, the record of its start has an empty op-force-restart. The record of
-// the promotion must preserve that empty list, because a missing list means that every parameter needs a restart.
+// An unrelated change must not restart a promoted instance whose parameters are all reloadable. For such a resource,
+// the history entry of the start has an empty op-force-restart list. The entry of the promotion must have the empty
+// list too, because a missing list means that no parameter is reloadable.
 func TestUnrelatedChangesDoNotRestartReloadablePromotedInstance(t *testing.T) {
 	old, present := releasePrograms(t), os.Getenv("QUORATE_SAFETY")
 	allReloadable := strings.Replace(reloadableAgent, restartParameter, "", 1)

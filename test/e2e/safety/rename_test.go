@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// newNames maps each case to the name that node3 gets. The machine, its address and its ID stay the same.
+// newNames holds the new name of node3 for each test case. The machine, its address and its node ID stay the same.
 var newNames = map[string]string{"control": "node3", "renamed": "node4"}
 
 func (c *cluster) renameNode3(to string) {
@@ -27,8 +27,9 @@ func (c *cluster) wantUndisturbedService() {
 	}
 }
 
-// The node restarts its stack under the new name, and has rejoined when the maintenance ends. The cluster cannot tell
-// that from the arrival of another machine, so the administrator has to remove the former name.
+// A node is renamed and restarted in maintenance mode. To the cluster, it looks like a new machine, so the
+// administrator has to remove the old name. After that, ending maintenance mode must not fence the node or disturb
+// its service.
 func TestNodeRenamedInMaintenanceIsNotFencedIfItsFormerNameIsRemoved(t *testing.T) {
 	eachCase(t, newNames, func(c *cluster, to string) {
 		c.loadConfig(1, "rsc_defaults resource-stickiness=1000\nproperty maintenance-mode=true")
@@ -78,8 +79,9 @@ func TestServiceFailsOverFromNodeRenamedWhileRunning(t *testing.T) {
 	})
 }
 
-// The result of a fencing belongs to the lost machine, even if another one has taken its ID meanwhile.
-func TestSlowFencingSparesMachineThatTookTheID(t *testing.T) {
+// While a lost node is being fenced, a new machine joins with the same node ID. The fencing result must apply only to
+// the lost node, and the new machine must keep running.
+func TestSlowFencingDoesNotAffectNewNodeWithSameID(t *testing.T) {
 	eachCase(t, replacementOrders, func(c *cluster, commands []string) {
 		c.loadConfig(1, "property stonith-timeout=120s\nlocation new-home svc rule 200: #uname eq node4")
 		c.write("hold", 0o644, "")

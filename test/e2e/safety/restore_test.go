@@ -21,8 +21,8 @@ case $input in
 esac
 `
 
-// backupNodes describes backups that differ from the running cluster only in their node entries. Each value lists
-// pairs of current and saved text.
+// backupNodes describes configuration backups whose <node> elements differ from those of the running cluster. Each
+// value lists the string replacements, as old and new pairs, that turn the current configuration into the backup.
 var backupNodes = map[string][]string{
 	"same nodes": nil,
 	// The node was added since the backup.
@@ -52,7 +52,8 @@ func clusterWithService(t *testing.T) *cluster {
 	return c
 }
 
-// restoreBackup saves the configuration, applies pairs of replacements to the file, and restores it.
+// restoreBackup saves the configuration to a file, edits the file, and restores the configuration from it. The edits
+// are pairs of old and new strings.
 func (c *cluster) restoreBackup(pairs []string) {
 	c.t.Helper()
 	c.write("backup.xml", 0o600, strings.NewReplacer(pairs...).Replace(c.run(1, "cibadmin --query --scope configuration")))

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A remote node with an unmanaged connection keeps its service while the cluster nodes lose power. The service must not
-// start elsewhere before that node is fenced, even if a failed probe makes it look active on a cluster node.
-func TestFailedProbeStartsNoSecondInstanceBesideUnseenRemoteNode(t *testing.T) {
+// A service runs on a remote node whose connection resource is unmanaged. All cluster nodes lose power and restart,
+// while the service keeps running. The cluster must not start the service elsewhere until the remote node is fenced.
+// This holds even if a failed probe makes the service appear active on a cluster node.
+func TestFailedProbeDoesNotDuplicateServiceOfDisconnectedRemoteNode(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "a probe fails": true}, func(c *cluster, fails bool) {
 		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), "case $1 in",
 			"if rm \"fail-$1-${QUORATE_ROOT##*/}\" 2>/dev/null; then exit 1; fi\ncase $1 in", 1))
@@ -47,8 +48,10 @@ func (c *cluster) moveServiceToRemoteNode() {
 	c.awaitService(4)
 }
 
-// The cluster nodes return in maintenance mode, so the remote node is not connected when all resources must stop.
-func TestStopOfAllResourcesReachesUnseenRemoteNode(t *testing.T) {
+// The option stop-all-resources must also take effect on a remote node that is not connected: the cluster must stop
+// the node's service or fence the node. Here the connection is down because all cluster nodes rebooted in maintenance
+// mode.
+func TestStopAllResourcesAppliesToDisconnectedRemoteNode(t *testing.T) {
 	eachCase(t, map[string]bool{"control": false, "cold start": true}, func(c *cluster, coldStart bool) {
 		c.moveServiceToRemoteNode()
 		c.loadConfig(1, "property maintenance-mode=true")

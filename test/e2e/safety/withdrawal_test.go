@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// newClusterForOutage returns an idle cluster of three nodes, in which a daemon of node3 can be stopped by itself.
-// Node3 starts last, so it is not the DC.
+// newClusterForOutage returns an idle three-node cluster. The named daemon runs separately on node3, so that a test
+// can stop just that daemon. Node3 starts last, so it is not the DC.
 func newClusterForOutage(t *testing.T, daemon, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
@@ -37,8 +37,9 @@ func (c *cluster) checkNoFencing(period time.Duration) {
 	})
 }
 
-// An idle node withdraws, and is given a service as soon as its daemon is repaired. In the control, the repair
-// comes before the new controller has waited long for the daemon.
+// A node without resources leaves the cluster because one of its daemons is down. Once the daemon is back, the node
+// must rejoin and take over a service without being fenced. The test covers a long outage and, for comparison, a
+// short one in which the restarted controller barely waits for the daemon.
 func TestRepairedNodeIsNotFencedWhenItRejoins(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd"} {
 		for kind, wait := range map[string]time.Duration{"control": 8 * time.Second, "scenario": 35 * time.Second} {
@@ -57,7 +58,8 @@ func TestRepairedNodeIsNotFencedWhenItRejoins(t *testing.T) {
 	}
 }
 
-// The administrator repairs a daemon in maintenance mode, checks that it works, and ends the maintenance.
+// A node's CIB daemon is down for a while in maintenance mode. The node must not be fenced, even if the administrator
+// ends maintenance mode right after restarting the daemon.
 func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 	for kind, wait := range map[string]time.Duration{"control": 12 * time.Second, "scenario": time.Second} {
 		t.Run(kind, func(t *testing.T) {
@@ -76,8 +78,9 @@ func TestRepairedNodeIsNotFencedWhenMaintenanceEnds(t *testing.T) {
 	}
 }
 
-// A node without its CIB daemon cannot record that maintenance has canceled its monitor. The DC must still be able
-// to shut down. In the control, the monitor is canceled before the outage.
+// The DC must be able to shut down while another node is in maintenance and its CIB daemon is down. Maintenance
+// cancels that node's monitor, but the node cannot record the cancellation in the CIB. For comparison, the "control"
+// case cancels the monitor before the daemon stops.
 func TestDCShutsDownWhileNodeInMaintenanceLacksCIBDaemon(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
@@ -102,9 +105,10 @@ func TestDCShutsDownWhileNodeInMaintenanceLacksCIBDaemon(t *testing.T) {
 	}
 }
 
-// Without fencing, a node must stop its service before it withdraws, even if it has missed that change of the
-// configuration. In the control, fencing is disabled before the outage.
-func TestWithdrawingNodeStopsServiceIfFencingWasDisabledMeanwhile(t *testing.T) {
+// A node leaves the cluster if its CIB daemon stays down. If fencing is disabled, it must stop its service first.
+// This holds even if fencing was disabled during the outage, so that the node's CIB lacks the change. For comparison,
+// the "control" case disables fencing before the outage.
+func TestLeavingNodeStopsServiceIfFencingWasDisabledDuringCIBOutage(t *testing.T) {
 	for _, kind := range []string{"control", "scenario"} {
 		t.Run(kind, func(t *testing.T) {
 			disable := func(c *cluster) {

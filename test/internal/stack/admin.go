@@ -123,7 +123,7 @@ func (w *world) standby(l Line) {
 	m := w.pickNode(l.text("node", "dc"))
 	w.configureFor(l, func(on bool) (string, string) {
 		if !m.configured {
-			return "", "" // The tools reject a removed node. Merging its entry would add the node back.
+			return "", "" // Skip a removed node, as the real tools do. The update would add it back to the CIB.
 		}
 		var x xmlText
 		x.add(`<nodes><node id="%d" uname="%s"><instance_attributes id="%[2]s-attrs">`, m.id, m.name)

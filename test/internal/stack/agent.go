@@ -44,7 +44,8 @@ type service struct {
 	waived    bool // the cluster may assume that the service has stopped
 
 	startedAt time.Duration // when the service started on this machine, or arrived there
-	// These two fields are set if another machine has started or promoted the instance while this one had no disks.
+	// These two fields are set if another machine started or promoted the instance while this machine was fenced from
+	// shared storage.
 	startedElsewhere, promotedElsewhere bool
 }
 
@@ -293,9 +294,9 @@ func (r *agentRun) completeDeviceAction() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// stop stops the service only if the operation's parameters match the service.
-// Like many real agents, it reports success when it finds nothing to stop. A changed size is accepted
-// if the node cannot know the original one.
+// The stop method stops the simulated service only if the operation has the parameters with which the service was
+// started. Like many real agents, it reports success when it finds nothing to stop. A mismatch in the "size"
+// parameter is tolerated if the node cannot know the original value, for example after a cleanup.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
 		return

@@ -8,8 +8,10 @@ import (
 	"testing"
 )
 
-// The checkers accept any fencing or stop on a node whose CIB daemon is down, so this test examines the trace.
-func TestNodeWithoutCIBWithdrawsOnlyOutsideMaintenance(t *testing.T) {
+// In maintenance mode, a node whose CIB daemon is down must not be reset or stop its resource. The resource must be
+// recovered once maintenance ends. The test examines the trace, because the general checkers allow any fencing or
+// stop on such a node.
+func TestNodeWithoutCIBDaemonKeepsResourcesUntilMaintenanceEnds(t *testing.T) {
 	for _, fencing := range []string{"device", "watchdog", "none"} {
 		for _, node := range []string{"node1", "node2"} {
 			for _, fault := range []string{"kill", "crash-loop"} {

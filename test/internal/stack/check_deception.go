@@ -46,9 +46,12 @@ func (st *fencingStatus) exposeLie() {
 	}
 }
 
-// waiveDeceivedCopies exempts the copies of a resource that the holder of a connection cannot know of, because a device
-// has falsely reported fencing their machines. Call it when the holder orders a start or promotion on the remote
-// machine, because the order cannot be withdrawn if the lie is exposed before it arrives.
+// waiveDeceivedCopies allows a duplicate resource instance that a fence device caused by falsely reporting success.
+// The exemption covers the instances that still run on falsely fenced machines, unless the node "holder" is in
+// contact with those machines.
+//
+// Call it when that node sends a start or promotion to its remote node. The request cannot be recalled, even if the
+// cluster discovers the false report before the request arrives.
 func (w *world) waiveDeceivedCopies(holder *machine, instance string) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; s.active() && !s.leaked && isDeceived(o) && !inSameGroup(holder, o) {

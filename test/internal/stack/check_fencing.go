@@ -213,8 +213,8 @@ func (m *machine) mayHaveServices() bool {
 	return len(m.services) > 0 || len(m.fencingStatus.inDoubt) > 0
 }
 
-// onMigrationBegun records on the target of a migration that the resource may arrive there. Remote
-// nodes are not tracked.
+// onMigrationBegun records that a migrating resource may become active on the target node. It ignores targets that
+// are remote nodes.
 func (w *world) onMigrationBegun(r *agentRun) {
 	target := w.machine(r.op.Params["CRM_meta_migrate_target"])
 	if target == nil || target.remote != nil {
@@ -226,8 +226,8 @@ func (w *world) onMigrationBegun(r *agentRun) {
 	target.fencingStatus.incoming[r.op.Resource] = r
 }
 
-// settleMigration removes a resource from the incoming map if a successful operation has established
-// its state on this machine. The migrate_to agent must have ended first.
+// settleMigration stops tracking a migration to this machine once its outcome is known. That requires a successful
+// probe, stop or migrate_from on this machine after migrate_to has ended.
 func (st *fencingStatus) settleMigration(op lrmd.Op) {
 	run := st.incoming[op.Resource]
 	if run != nil && (run.over || !run.m.on || run.m.bootedAt > run.began) &&
@@ -236,8 +236,9 @@ func (st *fencingStatus) settleMigration(op lrmd.Op) {
 	}
 }
 
-// updateDoubts updates the inDoubt sets after an operation has succeeded. A stop, probe or
-// migrate_from clears the doubt about the resource, and a migrate_to creates doubt on the source.
+// updateDoubts tracks which resources have an unknown state, and is called after each successful operation. A stop or
+// probe makes the state known on that machine. A migrate_to makes it unknown on the source until migrate_from
+// succeeds.
 func (w *world) updateDoubts(m *machine, op lrmd.Op) {
 	switch actionName(op) {
 	case "stop", "probe":
@@ -288,7 +289,7 @@ func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 			return
 		}
 		if via.m != m && !via.m.inGroup() {
-			return // The only node that knows has lost its messaging daemon, and could not tell the others.
+			return // Only one node knew that the machine was down, and it lost messagingd before telling the others.
 		}
 		for _, c := range present {
 			if c.m != m && !(c.running() && c.m.allDaemonsRunning() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
@@ -395,8 +396,9 @@ func (w *world) causeToFence(m *machine) string {
 	return ""
 }
 
-// isStranded reports whether a remote machine that may run services is about to lose its connection for good. That is
-// the case if its holder may be fenced, and no other node is available to take over.
+// isStranded reports whether a remote node is about to become unreachable while it may be running services. That is
+// the case if there is a reason to fence the cluster node that hosts its connection, and no other node can take the
+// connection over.
 func (w *world) isStranded(m *machine) bool {
 	holder := m.managingNode()
 	if m.remote == nil || holder == nil || w.causeToFence(holder) == "" || !m.mayHaveServices() && len(m.agents) == 0 {
@@ -415,7 +417,8 @@ func (w *world) checkFencing(by, target *machine, op string) {
 		st.requested = requestedFencing{op: op, runner: by}
 		return
 	}
-	// One informed controller is enough, because the CIB passes its knowledge on to those that have started since.
+	// The cluster knows that the target is down if at least one current controller knows it. Controllers that started
+	// later learn it from the CIB.
 	present := controllersOf(by.bus)
 	isInformed := func(c *controller) bool { return slices.Contains(st.knownDownBy, c) }
 	isUnsure := func(c *controller) bool { return isInformed(c) && c.knowledge.unsureUntil[target] > st.downSince }
@@ -436,7 +439,8 @@ func (w *world) checkFencing(by, target *machine, op string) {
 	}
 }
 
-// checkReset checks that a machine has a cause to reset itself. The loss of its disks is one.
+// checkReset checks that a machine has a valid reason to reset itself: either fencing it would be justified, or it
+// has lost access to shared storage.
 func (w *world) checkReset(m *machine) {
 	if w.causeToFence(m) == "" && m.hasDisks() {
 		w.fail("G3", "a node reset itself without a cause", "%s", m.name)
@@ -461,7 +465,8 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		// A watchdog does not reset a node that runs no resources. Watchdog fencing
 		// promises only that nothing runs on the node.
 		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0
-		// Storage fencing promises only that the node has no disks, which an earlier request may have achieved.
+		// Storage fencing guarantees only that the node cannot access the shared disks. It may therefore succeed
+		// without acting if an earlier request has already cut the node off.
 		spared = spared || !target.hasDisks() && target.storage.cutOffAt > target.storage.unfencedAt
 		if err == nil && untouched && !spared {
 			w.fail("G2", "a fencing succeeded although nothing reset the node", "%s", target.name)

@@ -41,9 +41,9 @@ func showsOutdatedCIB(root *etree.Element) bool {
 	return dc != "" && len(attrs.Find(root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: dc, Name: crmd.AttrOutdatedCIB})) > 0
 }
 
-// missingStop describes the first stop that is outstanding while the DC waits for a current CIB, and names the
-// resource. The DC must not delay a stop, unless a node must be fenced first. It returns empty strings if no stop is
-// outstanding.
+// missingStop looks for a disabled resource that is still running while the DC waits for an up-to-date CIB. That wait
+// must not delay stops, unless a node has to be fenced first. It returns a description of the problem and the
+// resource's name, or empty strings if there is no problem.
 func (w *world) missingStop(able []*machine) (kind, what string) {
 	awaitsFencing := func(m *machine) bool { return m.fencingStatus.lost || m.fencingStatus.lastingCause != "" }
 	if slices.ContainsFunc(w.machines, awaitsFencing) || slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {

@@ -34,10 +34,11 @@ type recovery struct {
 	failures map[placement]int
 	anyFault bool          // some operation has failed
 	causeAt  time.Duration // the time of the latest step that may justify a stop
-	// changedUntil is when the latest change of a resource or a placement rule was made, or will be undone.
+	// changedUntil is the time of the latest change to a resource or a placement rule. For a temporary change, it is
+	// the time at which the change will be undone.
 	changedUntil time.Duration
-	// unanswered holds the orders to remote machines that have no result yet, by transition key. The value is the time
-	// until which the cluster may wait for the result.
+	// The unanswered map tracks the operations that are pending on remote nodes. It maps each transition key to the
+	// time until which the cluster may wait for the result.
 	unanswered map[string]time.Duration
 	stopping   []*machine
 	of         *etree.Element // the configuration from which the settings map was built
@@ -67,8 +68,9 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 // guestMonitorTimeout is the default timeout for the monitor of a guest's connection.
 const guestMonitorTimeout = 30 * time.Second
 
-// noteEndOf counts a failure of the container if a session ends after its guest has been silent for the whole timeout of
-// the connection's monitor. The controller detects that failure by itself, so no executor reports it.
+// noteEndOf is called when the connection to a guest node ends. If the guest was silent for the whole monitor
+// timeout, it records a failure of the guest's container resource. The checker would otherwise miss this failure,
+// because the controller detects it directly and no executor reports it.
 func (rc *recovery) noteEndOf(s *session) {
 	if s != nil && s.to.remote.container != "" && s.heard > 0 && s.c.w.now >= s.heard+guestMonitorTimeout {
 		rc.failed(s.c.m, s.c.w.cfg.resource(s.to.remote.container), lrmd.Op{Interval: guestMonitorTimeout})
@@ -122,8 +124,8 @@ func (w *world) onRemoteOrder(holder *machine, op lrmd.Op) {
 	}
 }
 
-// awaitsRemoteResult reports whether the cluster may still be waiting for the result of an order to a remote machine.
-// The cluster then looks idle, but may have postponed stops.
+// awaitsRemoteResult reports whether the cluster may still be waiting for the result of an operation on a remote
+// node. The cluster looks idle during that wait, but may still have resources to stop afterward.
 func (w *world) awaitsRemoteResult() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(w.recovery.unanswered)), func(until time.Duration) bool { return w.now < until })
 }
@@ -192,8 +194,8 @@ func (w *world) checkRecovery() bool {
 	return true
 }
 
-// healthyQuorateNodes returns the healthy nodes of the partition with quorum. A node that has lost
-// its disks in a two-node split is left out.
+// healthyQuorateNodes returns the healthy nodes of the partition with quorum. If a two-node cluster is split, it
+// omits a node that has been fenced from shared storage.
 func (w *world) healthyQuorateNodes() []*machine {
 	var able []*machine
 	for _, m := range w.nodes {
@@ -251,10 +253,11 @@ func (w *world) hasLostTicket(m *machine, root *etree.Element) bool {
 	return false
 }
 
-// showsMissingWatchdogRecord reports whether the cluster legitimately lacks a record of a node's
-// watchdog, and gives that as the reason why fencing failed. The record may be missing if the node
-// never armed its watchdog with quorum, or if a disk was replaced. Such a node must not count as
-// fenced, because it may be running services without a watchdog.
+// showsMissingWatchdogRecord reports whether watchdog fencing of a node failed for a valid reason: the CIB does not
+// say that the node has a watchdog, and the fencing history gives that as the cause.
+//
+// The CIB may lack this information if the node never armed its watchdog while it had quorum, or if a disk was
+// replaced. The node must not count as fenced then, because it may be running services without a watchdog.
 func (w *world) showsMissingWatchdogRecord(m *machine, able []*machine) bool {
 	hasRecord := func(o *machine) bool {
 		node := document.ChildWith(document.Section(o.disk.stored, "nodes"), "node", "uname", m.name)
@@ -368,9 +371,9 @@ func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*mach
 	return ""
 }
 
-// runsInCompetingHalf reports whether the resource runs in the other half of a two-node split without fencing, and that
-// half holds a remote node. Both halves have quorum and nothing decides between them, so they take the remote node from
-// each other, and stop what the other one has started there.
+// runsInCompetingHalf detects a special case of split brain in a two-node cluster without fencing. It reports whether
+// the other partition runs the resource and is also connected to a remote node. Both partitions have quorum, so they
+// keep taking the remote node from each other, and each stops the resources that the other started there.
 func (w *world) runsInCompetingHalf(r *resource, able []*machine) bool {
 	return w.cfg.fencing == "none" && w.isSplit() && slices.ContainsFunc(w.remotes, func(far *machine) bool {
 		holder := far.managingNode()

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// This file checks storage fencing, which cuts a machine off from its disks and leaves it running. A
-// service counts as active only while its machine has the disks.
+// This file checks storage fencing, which cuts a machine off from the shared disks but leaves it running. A service
+// counts as active only while its machine can access those disks.
 
-// cutOffNewsTime is how long the cluster may need to react after a device has cut a member off.
+// cutOffNewsTime is how long the cluster may take to react after a member has been fenced from shared storage.
 const cutOffNewsTime = 2 * time.Second
 
 // A storageStatus holds the history of a machine's access to the shared disks.
@@ -22,14 +22,16 @@ type storageStatus struct {
 	cutOffAt   time.Duration // when a device last cut the machine off, or 0
 	unfencedAt time.Duration // when a device last unfenced the machine, or 0
 	stoppedAt  time.Duration // when a healthy service was last stopped here, or 0
-	// disturbedAt is the time of the latest event that can justify a restart of the machine's services: a
-	// storage fence agent ran against the machine, its stack started, or it had to stop them for lack of quorum.
+	// disturbedAt is the time of the latest event that can justify restarting the machine's services. These events
+	// are a run of a storage fence agent against the machine, a start of its cluster daemons, and a loss of quorum
+	// that forces the services to stop.
 	disturbedAt time.Duration
-	// stopped maps each healthy service that was stopped here, and has not run anywhere since, to the time of its start.
+	// The stopped map holds the healthy services that were stopped on this machine and have not run anywhere since.
+	// Each value is the time at which the service had started.
 	stopped map[string]time.Duration
 }
 
-// onCutOff records that a machine has lost its disks.
+// onCutOff records that a machine has lost access to the shared disks.
 func (w *world) onCutOff(m *machine) {
 	m.storage.cutOffAt = w.now
 	w.noteFencingCause(m, "it was cut off from its disks")
@@ -38,7 +40,8 @@ func (w *world) onCutOff(m *machine) {
 	}
 }
 
-// onUnfenced checks that the services on a machine may get the disks back.
+// onUnfenced checks that it was safe to restore a machine's access to the shared disks. It is unsafe if the machine
+// still runs a service that has been recovered on another machine.
 func (w *world) onUnfenced(m *machine, hadDisks bool) {
 	if m.storage.unfencedAt < m.storage.disturbedAt {
 		w.noteNewWork() // The node has waited for this unfencing, and resources may now move to it.
@@ -62,7 +65,8 @@ func (w *world) onUnfenced(m *machine, hadDisks bool) {
 	}
 }
 
-// noteTakeover records that machine m starts or promotes an instance that may still run on machines without disks.
+// noteTakeover is called when machine m starts or promotes an instance. If the instance still runs on machines that
+// are fenced from storage, it marks their copies as recovered elsewhere.
 func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 	for _, o := range w.machines {
 		if s := o.services[instance]; o != m && s.active() && !o.hasDisks() && m.hasDisks() {
@@ -72,9 +76,11 @@ func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 	}
 }
 
-// checkDisks checks that a machine has its disks when it starts, promotes or receives a service. The check
-// applies only if the cluster can know better: the machine is a member, and is not being fenced. A node that has heard
-// of its fencing can still run a start that was ordered earlier, and then stops the service.
+// checkDisks checks that a machine can access the shared disks when a service is started, promoted or migrated there.
+//
+// The check is skipped if the machine is not a healthy member or is being fenced, because the cluster cannot prevent
+// the action then. Even a node that knows it was fenced may run a start that was requested earlier. It stops the
+// service afterward.
 func (w *world) checkDisks(m *machine, instance string) {
 	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced || w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
 		return
@@ -96,8 +102,9 @@ func (m *machine) noteHealthyStop(s *service) {
 	m.storage.stopped[s.name], m.storage.stoppedAt = s.startedAt, m.w.now
 }
 
-// checkRestart checks that an unfencing does not restart a service on a machine that has had its disks all along.
-// It runs when an instance starts. A failure, an administrator's change or a prerequisite can justify the restart.
+// checkRestart detects needless restarts caused by unfencing, and is called whenever an instance starts. Unfencing a
+// machine that never lost access to storage must not restart its services. A restart is allowed if it could be due to
+// a failure, a configuration change or an ordering dependency.
 func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	st := &m.storage
 	startedAt, stopped := st.stopped[instance]
@@ -123,9 +130,11 @@ func (w *world) noteMinority(r *ring) {
 	}
 }
 
-// waitsForUnfencing reports whether a member cannot be unfenced, and the status says why. That is the case if a
-// storage device is broken or has used up its attempts, or if the other node of a two-node cluster is absent and may
-// be using the disks. Until the member is unfenced, it is not probed, so resources cannot start elsewhere either.
+// waitsForUnfencing reports whether recovery is blocked because a member cannot be unfenced. The member is not probed
+// until it is unfenced, so resources cannot start on other nodes either.
+//
+// The fencing history must show a valid reason. One is that a storage device is broken or has reached its retry
+// limit. The other is that the peer in a two-node cluster is absent and may be using the disks.
 func (w *world) waitsForUnfencing(able []*machine) bool {
 	broken := slices.ContainsFunc(w.cfg.devices, func(d *device) bool { return d.circuit.isStorage() && d.isBroken(w.now) })
 	alone := w.cfg.hasStorage() && w.cfg.twoNode() && len(able) == 1

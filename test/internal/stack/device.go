@@ -35,8 +35,8 @@ type device struct {
 	outlets map[*machine]bool
 }
 
-// isOn reports whether the device supplies a machine with power or with its disks. At the start of a
-// run, all machines have power and none has its disks.
+// isOn reports whether the device currently gives a machine power or, for a storage device, access to the shared
+// disks. At the start of a run, all machines have power and none has disk access.
 func (d *device) isOn(m *machine) bool {
 	if on, switched := d.outlets[m]; switched {
 		return on
@@ -69,8 +69,8 @@ func describeFenceAgent(agent string) fence.Info {
 	return fence.Info{Actions: []string{"on", "off", "reboot", "status"}, OnAutomatic: reserves, OnTarget: reserves}
 }
 
-// sightings records, for each pair of nodes, the boot count of one node when the other last saw it
-// in the controllers' group.
+// A sightings map records which boot of each peer a node last saw in the controllers' process group. The values are
+// boot counts.
 type sightings map[sighting]int
 
 // A sighting is a pair of nodes: the node "by" has seen the node "of" in the controllers' group.
@@ -123,8 +123,8 @@ func (c *controller) runFence(a step.RunFence) {
 	})
 }
 
-// checkAccess asks a storage device whether the controller's machine has its disks. The answer describes the moment
-// at which the agent starts, so it can be outdated when it arrives.
+// checkAccess asks a storage fence device whether the controller's machine can access the shared disks. The answer
+// reflects the time at which the fence agent starts, so it can be outdated when it arrives.
 func (c *controller) checkAccess(a step.CheckAccess) {
 	w, d := c.w, c.w.cfg.device(a.Device.ID)
 	answer := step.AccessChecked{Token: a.Token, Device: d.name, Err: d.check(w.now)}
@@ -140,10 +140,12 @@ func (c *controller) checkAccess(a step.CheckAccess) {
 	c.after(takes, func() { c.deliver(answerStream, answer) })
 }
 
-// onFenceAgentStart checks that a fence agent has a cause, and triggers the steps that wait for it.
+// onFenceAgentStart checks that a fencing is justified, and triggers the scenario steps that wait for a fence agent
+// to start.
 //
-// The cluster completes a level once one of its devices has acted, so only the beginning of a level
-// needs a cause, unless the target has rebooted since. It does no harm to cut off a machine that has no disks.
+// The check is skipped in two cases. First, once one device of a fencing level has acted, the cluster always runs the
+// others, so they need no justification unless the target has rebooted since. Second, storage fencing is harmless if
+// the target has already lost access to the disks.
 func (w *world) onFenceAgentStart(run agentStart) {
 	m, circuit := run.target, run.device.circuit
 	w.logf(run.by, "the fence agent starts: %s %s with %s %s", run.action, m.name, run.device.name, run.fault)
@@ -176,10 +178,12 @@ func (c *controller) completeFenceAgent(run agentStart) error {
 	if !alone {
 		w.begunLevels = append(w.begunLevels, run.level())
 	}
-	// Only a power switch that forms a whole level ends the operation at once and proves that the machine is down.
+	// A success proves that the machine is down only if the device is a power switch and is the only device in its
+	// fencing level. Only then does the success complete the fencing operation at once.
 	conclusive := alone && d.circuit.kind == "switch" && run.fault != "lies" && !w.isFencingInconclusive(run)
-	// With storage fencing, the cluster ignores a success if the DC may have been outside the quorum since the order.
-	// A target that has returned in the meantime may be that DC.
+	// With storage fencing, a success is also inconclusive if the target returned from a network split while the
+	// agent ran. The target may now be the DC, and a DC ignores the success if it may have lacked quorum since the
+	// request.
 	conclusive = conclusive && (!w.cfg.hasStorage() || m.limits.splitEndedAt < run.at)
 	if w.switchOff(run) {
 		w.script.fenced = m
@@ -220,10 +224,9 @@ type agentStart struct {
 // In the first case, nodes other than the target have also joined or left. The current DC may then
 // never have seen the fencing operation, or may have abandoned it.
 //
-// In the second case, the target has a new controller, so the fence agent may have acted before the
-// target rebooted. The target must then be fenced again, unless the cluster is in contact with the
-// target and has successfully probed every resource there. The cluster cannot rely on those probes if
-// it owes its quorum to a node without a controller.
+// In the second case, the target's controller has restarted, so the target may have booted after the fence agent
+// acted. The target must then be fenced again, unless the cluster is in contact with it and has successfully probed
+// every resource there. Those probes are not enough if quorum depends on the vote of a node whose controller is down.
 func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.fencingStatus
@@ -251,8 +254,8 @@ func (w *world) isFencingInconclusive(run agentStart) bool {
 	return !m.isHealthy() || len(run.by.fencingStatus.probedAt) == 0
 }
 
-// switchOff applies the action "off" or "reboot". It reports whether the target now counts as fenced,
-// which is not the case while another device of the circuit still supplies the target.
+// switchOff applies the fence action "off" or "reboot", and reports whether the target now counts as fenced. The
+// target is not fenced while a redundant device still gives it power or disk access.
 func (w *world) switchOff(run agentStart) bool {
 	w.noteNewWork()
 	switch d, target := run.device, run.target; {
@@ -269,9 +272,11 @@ func (w *world) switchOff(run agentStart) bool {
 	return true
 }
 
-// switchOutletOff switches off one outlet, and reports whether all outlets of the circuit are now off. The
-// action "reboot" has the same effect, because package crmd/fencer turns it into "off" for a storage device,
-// and a power strip is never alone in its level.
+// switchOutletOff turns off a machine's outlet on a power strip or storage device. It reports whether the machine is
+// now cut off on all redundant devices too.
+//
+// A "reboot" needs no separate handling. Package crmd/fencer converts it to "off" for storage devices and for levels
+// with several devices, and power strips always come in pairs.
 func (w *world) switchOutletOff(d *device, m *machine) bool {
 	d.outlets[m] = false
 	w.logf(m, "%s is off", d.name)

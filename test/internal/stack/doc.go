@@ -46,11 +46,11 @@
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
 //
-// A cluster without "device" lines has one power switch. The kind "strips" stands for two power strips,
-// and a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off
-// from its disks and leave it running. A fabric with two paths consists of two devices, and either one
-// provides the disks. A node must register its own reservation, and needs one to revoke another's.
-// Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
+// A cluster without "device" lines has one power switch. The device kind "strips" stands for two redundant power
+// strips, so a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off from
+// the shared disks but leave it running. A fabric with two paths consists of two devices, and either path gives
+// access to the disks. With reservations, each node must register itself, and only a registered node can fence
+// another. Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
 //
 // These steps are faults:
 //
@@ -104,14 +104,16 @@
 //     of CIB daemons, and the status warns that its CIB may be outdated.
 //   - G5: no replica loses a write that a majority of replicas acknowledged.
 //
-// With storage fencing, a resource counts as active only while its machine has the disks. A machine must
-// not get the disks back under a resource that was recovered elsewhere, and a member without disks must
-// not start a resource unless it is being fenced (G1). An unfencing must not restart a resource on a
-// machine against which no storage device has run (G3). A fencing level needs a cause only when it begins.
+// With storage fencing, a resource counts as active only while its machine can access the shared disks. G1 then has
+// two more rules. A machine must not be unfenced while it still runs a resource that was recovered elsewhere. A
+// member without disk access must not start a resource, unless its fencing is still in progress.
 //
-// The generators cannot avoid six of the known limits in docs/operations/limits.md. A run that
-// reaches one of them fails, and [Failure.Limit] names the limit. The tests of random seeds count those
-// runs and do not fail because of them.
+// G3 requires that unfencing restart no resource on a machine that was never the target of storage fencing. For a
+// fencing level with several devices, the reason to fence is checked only when the level begins.
+//
+// Random scenarios sometimes hit one of six known limitations, which docs/operations/limits.md describes. [Run] then
+// returns a failure, and [Failure.Limit] names the limitation. The tests with random seeds count these failures but
+// still pass.
 //
 // # Running
 //

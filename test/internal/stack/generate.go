@@ -39,7 +39,7 @@ func Generate(seed uint64) Scenario {
 	for range count {
 		g.features = append(g.features, oneOf(g, features...))
 	}
-	if g.percent(15) { // A priority matters only in combination with other features, so it gets an extra chance.
+	if g.percent(15) { // Pick "priority" more often, because it matters only together with other features.
 		g.features = append(g.features, "priority")
 	}
 	g.drawCluster()

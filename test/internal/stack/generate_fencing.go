@@ -14,8 +14,8 @@ var (
 	powerLayouts       = []string{"strips", "strips switch", "switch strips"}
 	reservationLayouts = []string{"reservation", "reservation", "reservation", "reservation,switch"}
 	fallbackLayouts    = []string{"reservation switch", "strips reservation"}
-	// Two-node clusters do not use a fabric switch, because of a known limit in limits.md: both nodes can lose
-	// their disks in a split.
+	// The layouts with a fabric switch are not used for two-node clusters. In a network split, the two nodes could
+	// fence each other from storage, which limits.md lists as a known limitation.
 	majorityLayouts = append([]string{"fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric"}, fallbackLayouts...)
 )
 
@@ -34,7 +34,8 @@ func GenerateFencing(seed uint64) Scenario {
 	g.focused = g.percent(50)
 	g.features = []string{g.word(g.theme.features), g.word(g.theme.features)}
 	if g.has("vm") {
-		// limits.md lists unrecorded migrations as a known limit, and a source without its cibd cannot record one.
+		// Do not inject cibd faults if resources can migrate. A source node without cibd cannot record its migration,
+		// which limits.md lists as a known limitation.
 		g.theme = new(fencingTheme)
 		g.theme.daemons = strings.Replace(g.theme.daemons, "cibd", "lrmd", 1)
 	}
@@ -72,9 +73,8 @@ func (g *generator) drawDevices() {
 	}
 }
 
-// drawFencingEpisode generates an episode in which the cluster usually fences a node. A node that was cut
-// off from its disks stays out of the cluster, so many episodes go on to restart that node and to disturb
-// its unfencing.
+// drawFencingEpisode generates a group of steps that usually gets a node fenced. After storage fencing, the node
+// stays out of the cluster, so the steps often go on to restart the node and to interfere with its unfencing.
 func (g *generator) drawFencingEpisode(healed bool) {
 	verbs := strings.Fields(g.theme.interferences)
 	g.drawEpisode(g.maybeOneOf(60, strings.Fields(g.theme.conditions)...), g.word(g.theme.work), verbs, healed)

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// Some known limits of docs/operations/limits.md depend on the outcome of a race, so a generator cannot avoid them
-// without giving up splits altogether. The checkers report them like any other failure, and this file recognizes them.
+// This file recognizes failures that are caused by the known limitations in docs/operations/limits.md. The checkers
+// report them like any other failure. They depend on races, so the scenario generators could avoid them only by never
+// partitioning the network.
 
 // Each of these values of [Failure.Limit] stands for one entry under "Known limits".
 const (
@@ -27,7 +28,8 @@ const (
 // A limitStatus holds the facts about a machine that decide whether a known limit applies.
 type limitStatus struct {
 	splitEndedAt time.Duration // when the node last returned to a ring from the smaller side of a split
-	// restartedInSplitAt is when a controller last ended or started between a split and the node's next join.
+	// restartedInSplitAt is the last time that the node's controller started or exited during a network split. For
+	// this purpose, a split lasts until the node has rejoined.
 	restartedInSplitAt time.Duration
 }
 
@@ -52,8 +54,8 @@ func (w *world) noteReturns(r *ring, previous map[*bus]*ring) {
 	}
 }
 
-// limitOfRestart returns the known limit that explains a needless restart of a service that began at the given
-// time, or "".
+// limitOfRestart returns the known limitation that explains a needless restart of a service, or "" if there is none.
+// The time argument is when the service was originally started.
 func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	if r.cloned() && r.maxInstances() < len(m.w.nodes) && m.storage.unfencedAt < m.storage.stoppedAt {
 		return limitSurplusInstance // No unfencing came between the stop and the start.
@@ -71,12 +73,14 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 	return ""
 }
 
-// limitOfSecondFencing returns the known limit that explains why a node that is already off is fenced again, or "".
+// limitOfSecondFencing is called when a node is fenced although it is already off. It returns the known limitation
+// that explains this, or "" if there is none.
 func (w *world) limitOfSecondFencing(by, target *machine) string {
 	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() && showsFencingFailure(by, target, "may have rejoined another partition") {
 		return limitSecondFencing
 	}
-	// The other limits apply only if a controller depends on the CIB to learn that the node is down.
+	// The remaining limitations apply only if some controller did not see the node go down, and must learn that from
+	// the CIB.
 	st := &target.fencingStatus
 	if !slices.ContainsFunc(controllersOf(by.bus), func(c *controller) bool { return !slices.Contains(st.knownDownBy, c) }) {
 		return ""

@@ -176,5 +176,5 @@ var mutants = map[string][]edit{
 	},
 }
 
-// ignoreOwnStatus makes a node disregard a device's answer that it is cut off.
+// ignoreOwnStatus injects a bug: a node ignores a fence device's report that the node has lost access to storage.
 var ignoreOwnStatus = edit{"crmd/local/access.go", "case ev.IsCutOff && !a.isLost", "$0 && !MUTANT"}

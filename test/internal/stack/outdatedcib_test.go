@@ -56,7 +56,8 @@ kill node=node2 daemon=cibd for=10m after=20001ms`}.play(t, 0)
 	}
 }
 
-// These clusters need no majority, because they have two nodes or ignore the loss of quorum.
+// Recovery must not wait for a majority of CIB daemons if the cluster itself needs no majority. That applies to
+// two-node clusters and to no-quorum-policy=ignore.
 func TestCIBDaemonOutageDoesNotBlockRecovery(t *testing.T) {
 	for _, cluster := range []string{"nodes=2", "nodes=3 no-quorum-policy=ignore"} {
 		_, failure := variant{text: "cluster " + cluster + `

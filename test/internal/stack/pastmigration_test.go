@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// A migration has finished, and its target has shut down. The loss of the source must not get the target fenced,
-// whatever made the source write its history again during the migration.
-func TestTargetOfAFinishedMigrationIsNotFencedWithItsSource(t *testing.T) {
+// A live migration completes, the target node later shuts down, and then the source node loses power. Only the source
+// may be fenced. The test cases try different events that make the source rewrite its operation history during the
+// migration.
+func TestLosingSourceAfterMigrationDoesNotFenceTarget(t *testing.T) {
 	for name, step := range map[string]string{
 		"no event":            "write",
 		"a node joins":        "add-node",
@@ -38,8 +39,9 @@ func TestTargetOfAFinishedMigrationIsNotFencedWithItsSource(t *testing.T) {
 	}
 }
 
-// The source of a failed migration has run the resource since, so its loss casts no doubt on the target.
-func TestTargetOfARecoveredMigrationIsNotProbedAgain(t *testing.T) {
+// A live migration fails, and the resource is recovered on the source node. When that node later loses power, the DC
+// must not probe the old migration target again. The recovery has already shown that the resource is not there.
+func TestTargetIsNotReprobedAfterRecoveryFromFailedMigration(t *testing.T) {
 	v := variant{text: `cluster nodes=5
 		resource name=vm kind=vm prefer=node2
 		fail-action resource=vm action=migrate_to how=error

@@ -54,8 +54,8 @@ kill node=node2 daemon=cibd for=5m on=migrate_to after=1s`}
 	})
 }
 
-// The source node shuts down in maintenance mode before migrate_from has run, so the resource is still
-// running there.
+// The source node of a migration shuts down in maintenance mode before migrate_from has run. The resource is still
+// running there, so the cluster must not treat the node as cleanly stopped.
 func TestSourceThatLeavesMidMigrationDoesNotCountAsStopped(t *testing.T) {
 	trace, failure := variant{text: `cluster nodes=3 fencing=watchdog
 resource name=vm kind=vm pull=yes prefer=node2 migrate_to=2s

@@ -72,8 +72,9 @@ func (m *machine) managingNode() *machine {
 	return nil
 }
 
-// bootGuest starts the guest of a container. The model has only one machine for each guest. If the container already
-// runs on another host, which only a lying device or disabled fencing allows, that machine stays where it is.
+// bootGuest powers on the guest node that runs inside a container resource. It does nothing if the guest already runs
+// on another host, because the simulation has only one machine per guest. That can happen only if fencing is disabled
+// or a fence device falsely reported success.
 func (w *world) bootGuest(host *machine, container *resource) {
 	if guest := w.machine(container.guest); guest != nil && !guest.on {
 		guest.remote.host = host

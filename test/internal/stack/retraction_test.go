@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// Node2 stops its stack in maintenance mode while it has no DC and the ring is waiting for a lost node. It cannot
-// retract its watchdog record until the new ring has formed.
-func TestLeavingNodeWaitsForNewRingToRetractItsWatchdogRecord(t *testing.T) {
+// A node that shuts down in maintenance mode has to tell the cluster that its watchdog is no longer armed. Here node2
+// cannot do so at first, because it has no DC and the ring is stalled by a lost node. Node2 must wait for the new
+// ring, and must not be reset.
+func TestWatchdogDoesNotResetNodeThatShutsDownWhileRingIsStalled(t *testing.T) {
 	for _, token := range []string{"1s", "20s"} {
 		trace, failure := variant{text: "cluster nodes=5 fencing=watchdog token=" + token + `
 resource name=db prefer=node2

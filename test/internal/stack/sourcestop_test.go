@@ -9,9 +9,10 @@ import (
 	"testing"
 )
 
-// One clone instance has migrated away from node2, and its last stop is still running there. The other instance must
-// not migrate to node2 meanwhile, because that stop would kill it. In the control, the stop has finished.
-func TestOtherInstanceDoesNotMigrateIntoRunningStop(t *testing.T) {
+// One clone instance has migrated away from node2, and the stop that ends the migration is still running there.
+// Another instance must not migrate to node2 meanwhile, because that stop would kill it. For comparison, the
+// "control" case lets the stop finish first.
+func TestCloneInstanceDoesNotMigrateToNodeWithPendingStop(t *testing.T) {
 	for kind, delay := range map[string]string{"control": "60s", "scenario": "8s"} {
 		v := variant{meta: [][3]string{{"vm-meta", "allow-migrate", "true"}}, text: `cluster nodes=3
 resource name=vm migrate_to=2s migrate_from=15s stop=40s prefer=node2 kind=clone max=2

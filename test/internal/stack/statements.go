@@ -10,10 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The statements type holds what a controller has told the administrator in its log.
+// The statements type holds the facts that the checkers have extracted from a controller's log messages.
 type statements struct {
 	isFenced bool     // the controller has heard of its own fencing
-	gaveUpOn []string // the targets whose fencing has used up stonith-max-attempts, and has not been requested since
+	gaveUpOn []string // the targets that have reached stonith-max-attempts, until their fencing is requested again
 	// gaveUpUnfencing is like gaveUpOn, but lists the targets of unfencings.
 	gaveUpUnfencing []string
 }
@@ -25,7 +25,7 @@ func (c *controller) noteLog(a step.Log) {
 	case strings.HasPrefix(a.Msg, "giving up on fencing"):
 		target, _ := a.Attrs[1].(string)
 		s.gaveUpOn = append(s.gaveUpOn, target)
-	case strings.HasPrefix(a.Msg, "unfencing failed") && a.Attrs[3] == false: // will_retry
+	case strings.HasPrefix(a.Msg, "unfencing failed") && a.Attrs[3] == false: // Attrs[3] is the value of will_retry
 		target, _ := a.Attrs[1].(string)
 		s.gaveUpUnfencing = append(s.gaveUpUnfencing, target)
 	case strings.HasPrefix(a.Msg, "Requesting fencing"):
@@ -35,16 +35,17 @@ func (c *controller) noteLog(a step.Log) {
 	}
 }
 
-// hasGivenUpFencing reports whether a broken device has made the DC stop its attempts to fence the target, and the
-// status names the device's error. The cluster then waits for a change or for an administrator, even if the device works again.
+// hasGivenUpFencing reports whether the DC has stopped trying to fence the target, and the fencing history shows a
+// device error as the reason. The cluster then waits for a change or for an administrator, even if the device works
+// again.
 func hasGivenUpFencing(able []*machine, target *machine) bool {
 	dc := target.w.dc()
 	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpOn, target.name) &&
 		showsFencingFailure(dc, target, errDevice.Error())
 }
 
-// hasGivenUpUnfencing reports whether the DC has used up its attempts to unfence the target. The fencing history cannot
-// tell, because an administrator may have cleared the earlier attempts.
+// hasGivenUpUnfencing reports whether the DC has used up its attempts to unfence the target. It relies on the DC's
+// log rather than the fencing history, because an administrator may have cleared that history.
 func hasGivenUpUnfencing(able []*machine, target *machine) bool {
 	dc := target.w.dc()
 	return slices.Contains(able, dc) && slices.Contains(dc.controller.said.gaveUpUnfencing, target.name)

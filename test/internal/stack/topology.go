@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// A circuit is what one "device" line of a scenario describes: one or two fence devices that supply
-// machines with power or with disks. A machine is supplied as long as one of the devices is on.
+// A circuit is one fence device, or a redundant pair, that controls the machines' power or their access to shared
+// disks. A machine keeps its power or access as long as one of the devices is on. Each "device" line of a scenario
+// defines one circuit.
 type circuit struct {
 	line    Line
 	kind    string // "switch", "strips", "fabric" or "reservation"
@@ -99,8 +100,9 @@ func (c *config) writeTopology(x *xmlText) {
 	x.add(`</fencing-topology>`)
 }
 
-// canFence reports whether the given nodes have a way to fence the target. With devices, all devices of
-// some level must work, and only another node with a reservation can revoke one.
+// canFence reports whether the given nodes have a way to fence the target. If fence devices are used, all devices in
+// at least one fencing level must work. A disk reservation device also requires that a node other than the target
+// holds a reservation.
 func (w *world) canFence(able []*machine, target *machine) bool {
 	if w.cfg.fencing != "device" {
 		return w.cfg.fencing != "none" && !w.cfg.devices[0].isBroken(w.now)

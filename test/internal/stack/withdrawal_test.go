@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// reportReset returns the line of a trace in which a machine goes down, or "". The checkers accept the reset of any
-// node that has had a daemon outage, so these tests examine the trace.
+// reportReset returns the first line of a trace that shows a machine going down, or "". Tests use it to detect
+// needless resets, because the general checkers allow the reset of any node that has had a daemon outage.
 func reportReset(trace string) string {
 	for line := range strings.Lines(trace) {
 		if strings.Contains(line, "goes down") {
@@ -32,7 +32,8 @@ move resource=web to=node3 after=25s`}
 	keepsGuarantees(t, v.replacing("60s", "30s"), v, reportReset)
 }
 
-// Node2 cannot record that maintenance mode has canceled its monitor.
+// The DC must be able to shut down in maintenance mode while a daemon on node2 is down. The outage keeps node2 from
+// recording that its monitor was canceled, and the DC must not wait forever for that record.
 func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
 	const (
 		setup       = "cluster fencing=watchdog\nresource name=web prefer=node2\nresource name=db prefer=node1\n"
@@ -51,14 +52,15 @@ func TestDCShutsDownWhilePeerLacksADaemon(t *testing.T) {
 	t.Run("cibd", func(t *testing.T) {
 		keepsGuarantees(t, control, faulty, func(trace string) string { return check(trace) + reportReset(trace) })
 	})
-	t.Run("lrmd", func(t *testing.T) { // Without lrmd, nothing could feed a watchdog.
+	t.Run("lrmd", func(t *testing.T) { // Use a fence device, because a watchdog cannot be fed without lrmd.
 		with := func(v variant) variant { return v.replacing("cibd", "lrmd").replacing("watchdog", "device") }
 		keepsGuarantees(t, with(control), with(faulty), check)
 	})
 }
 
-// The node is idle when it withdraws, but the CIB still shows the service there.
-func TestServiceRecoversIfNodeWithdrawsAfterUnrecordedStop(t *testing.T) {
+// A node stops a service while its CIB daemon is down, and then leaves the cluster. The CIB still shows the service
+// on that node, but the cluster must recover the service anyway.
+func TestServiceRecoversIfNodeLeavesWithoutRecordingStop(t *testing.T) {
 	for name, steps := range map[string]string{
 		"standby":  "kill node=node2 daemon=cibd for=5m\nstandby node=node2 after=2s",
 		"shutdown": "shutdown node=node2\nkill node=node2 daemon=cibd after=2s",

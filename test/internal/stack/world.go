@@ -59,7 +59,7 @@ type world struct {
 	script   script
 
 	seenBoots   sightings
-	begunLevels []levelRun // the levels of several devices in which a device has acted
+	begunLevels []levelRun // the multi-device fencing levels in which at least one device has acted
 
 	agentFaults []agentFault
 	faultsUntil time.Duration // when the last fault injected so far ends
