@@ -1,0 +1,209 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/bare"
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// outletAgent simulates a device with numbered outlets. It records each call in calls.log, and each outlet that it has
+// switched in outlets.log. If the file stall-UNIT exists, the next switching action renames it to stalled-UNIT and
+// waits until that file is gone. The action then fails if the file broken-UNIT exists.
+const outletAgent = `#!/bin/sh
+cd @DIR@
+eval "$(grep -E '^(action|plug|unit)=')"
+echo "$unit $action $plug" >>calls.log
+case $action in
+metadata) echo '<resource-agent name="fence_outlets">
+<parameters><parameter name="plug"/><parameter name="unit"/></parameters><actions><action name="on"/>
+<action name="off"/><action name="reboot"/><action name="list"/><action name="monitor"/></actions></resource-agent>' ;;
+list) printf '%s,Outlet\n' 1 2 3 4 ;;
+on | off | reboot)
+	if mv "stall-$unit" "stalled-$unit" 2>/dev/null; then
+		while [ -e "stalled-$unit" ]; do sleep 0.1; done
+	fi
+	[ -e "broken-$unit" ] && exit 1
+	echo "$unit $action $plug" >>outlets.log ;;
+esac
+exit 0
+`
+
+// outletCluster starts three nodes with the given fence devices and a service on node3. The DC is node1. The executor
+// of node2 has a supervisor of its own.
+func outletCluster(t *testing.T, devices string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	for n := 1; n <= 3; n++ {
+		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+	}
+	c.start(1)
+	c.pause(2 * time.Second)
+	c.startWithSeparateDaemon(2, "lrmd")
+	c.start(3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, devices+"\n"+service+preferNode3+"\nlocation spare svc 50: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	return c
+}
+
+// signalProcesses signals a node's daemon, or all of its processes if the daemon's name is empty.
+func (c *cluster) signalProcesses(node int, daemon string, sig syscall.Signal) {
+	c.t.Helper()
+	pids := bare.Processes(c.path(name(node)), daemon)
+	if len(pids) == 0 {
+		c.t.Fatalf("%s has no process %q", name(node), daemon)
+	}
+	for _, pid := range pids {
+		_ = syscall.Kill(pid, sig) // It may have exited already.
+	}
+}
+
+func (c *cluster) awaitText(file, text string) {
+	c.t.Helper()
+	lab.Until(c.t, limit, file+" has "+text, c.fileContains(file, text))
+}
+
+// checkNoMoreSwitching calls release, and checks that no outlet is switched afterward.
+func (c *cluster) checkNoMoreSwitching(release func()) {
+	c.t.Helper()
+	before := c.read("outlets.log")
+	release()
+	lab.For(c.t, 4*time.Second, "no outlet is switched", func() error {
+		if late := strings.TrimPrefix(c.read("outlets.log"), before); late != "" {
+			return errors.New(late)
+		}
+		return nil
+	})
+}
+
+// Node3 has two power supplies. While its management controller is not answering, one commit maps the node to both
+// strips and puts them in one level. Neither the old nor the new configuration lets one strip fence the node.
+func TestFencingDoesNotCombineOldLevelsWithNewParameters(t *testing.T) {
+	const (
+		devices = `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3
+primitive strip-a stonith:fence_outlets params unit=a
+primitive strip-b stonith:fence_outlets params unit=b`
+		repair = `primitive strip-a stonith:fence_outlets params unit=a pcmk_host_map=node3:3
+primitive strip-b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
+fencing_topology node3: bmc strip-a,strip-b`
+	)
+	for _, when := range []string{"before", "during", "after"} {
+		t.Run("commit "+when+" the attempt", func(t *testing.T) {
+			c := outletCluster(t, devices)
+			c.write("stall-bmc", 0o644, "")
+			c.write("broken-bmc", 0o644, "")
+			if when == "before" {
+				c.loadConfig(1, repair)
+				c.awaitIdle(1)
+			}
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("calls.log", "bmc reboot")
+			if when == "during" {
+				c.loadConfig(1, repair)
+			}
+			c.pause(2 * time.Second)
+			c.check(os.Remove(c.path("stalled-bmc")))
+			if when == "after" {
+				c.awaitText("node1.log", "fencing failed")
+				c.loadConfig(1, repair)
+			}
+			c.awaitText("actions.log", "start node1")
+			if log := c.read("outlets.log"); !strings.Contains(log, "a off 3\nb off 3\n") {
+				t.Errorf("the service is active on %v, but node3 never lost both supplies:\n%s", c.activeNodes(), log)
+			}
+		})
+	}
+}
+
+// The cluster stops waiting for a fence agent when its timeout has passed. The agent must be dead by then, or it can
+// reset a target that has since been fenced and is back in service.
+func TestFenceAgentDoesNotOutliveItsTimeout(t *testing.T) {
+	for title, fault := range map[string]func(*cluster){
+		"executor works":      func(*cluster) {},
+		"executor restarts":   func(c *cluster) { c.signalProcesses(2, "lrmd", syscall.SIGKILL) },
+		"executor stays away": func(c *cluster) { c.signal(2, "lrmd", syscall.SIGKILL) },
+		"executor hangs": func(c *cluster) {
+			c.pause(8 * time.Second)
+			c.signalProcesses(2, "lrmd", syscall.SIGSTOP)
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list="node1 node2 node3" pcmk_reboot_timeout=10s
+location device bmc 100: node2`)
+			c.write("stall-bmc", 0o644, "")
+			request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
+			c.awaitText("calls.log", "bmc reboot")
+			began := time.Now()
+			c.pause(200 * time.Millisecond)
+			fault(c)
+			c.awaitText("outlets.log", "bmc reboot node3")
+			c.powerOff(3)
+			c.check(request.Wait())
+			c.start(3)
+			c.awaitService(3)
+			c.pause(max(time.Second, 15*time.Second-time.Since(began)))
+			t.Logf("the device answers the first call after %v; switched so far:\n%s", time.Since(began), c.read("outlets.log"))
+			c.checkNoMoreSwitching(func() { c.check(os.Remove(c.path("stalled-bmc"))) })
+		})
+	}
+}
+
+// A controller that was paused must read the target's return before it acts on the end of a fencing delay.
+func TestPausedControllerDoesNotFenceReturnedNode(t *testing.T) {
+	for title, sig := range map[string]syscall.Signal{"running": syscall.SIGCONT, "paused": syscall.SIGSTOP} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3 pcmk_delay_base=7s
+location device bmc 100: node2`)
+			c.powerOff(3)
+			c.awaitText("node1.log", "Requesting fencing")
+			c.pause(500 * time.Millisecond)
+			c.signalProcesses(2, "crmd", sig)
+			c.start(3)
+			c.checkNoMoreSwitching(func() {
+				c.pause(8 * time.Second)
+				c.signalProcesses(2, "crmd", syscall.SIGCONT)
+			})
+		})
+	}
+}
+
+// Many power strips accept one session at a time, which is why pcmk_action_limit defaults to 1.
+func TestActionLimitCoversDeviceMonitors(t *testing.T) {
+	for title, monitor := range map[string]string{"no monitor": "", "monitor": " op monitor interval=2s"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, "primitive strip stonith:fence_outlets params unit=a pcmk_host_map=node3:3 pcmk_action_limit=1"+
+				monitor+"\nlocation device strip 100: node1\nproperty fencing-check-interval=0")
+			c.write("stall-a", 0o644, "")
+			c.powerOff(3)
+			c.awaitText("calls.log", "a reboot 3\n")
+			c.pause(5 * time.Second)
+			if _, others, _ := strings.Cut(c.read("calls.log"), "a reboot 3\n"); others != "" {
+				t.Errorf("calls while the device was fencing:\n%s", others)
+			}
+		})
+	}
+}
+
+// Node names ignore case, but the names of outlets and virtual machines do not.
+func TestAgentGetsTheConfiguredSpellingOfItsTarget(t *testing.T) {
+	for _, typed := range []string{"node3", "NODE3"} {
+		t.Run(typed, func(t *testing.T) {
+			c := outletCluster(t, "primitive host stonith:fence_outlets params unit=host pcmk_host_list=node3")
+			c.spawn(1, "quorate", "stonith_admin", "--reboot", typed)
+			c.awaitText("outlets.log", "host reboot")
+			if log := c.read("outlets.log"); !strings.HasPrefix(log, "host reboot node3") {
+				t.Errorf("the device switched %q, want node3", log)
+			}
+		})
+	}
+}
