@@ -26,6 +26,9 @@ func newFencer(c *view.Cluster) *fencer {
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	f.coordinator.DevicesOn = f.Devices
+	f.coordinator.LevelsOf = func(target string) ([][]fencing.Device, bool) {
+		return f.levelsFor("off", target), f.Root != nil
+	}
 	return f
 }
 
@@ -235,6 +238,7 @@ func (f *fencer) startFencing(req fencing.Request) {
 	}
 	if n := f.Peers.ByName(req.Target); n != nil {
 		req.BootID = f.Record(n).Boot()
+		req.Target = n.Name // Node names ignore case, but the names of outlets and virtual machines may not.
 	}
 	req.Hint = fencing.Hint(f.Root, req.Target)
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levelsFor(req.Action, req.Target), f.eligibleRunners()))

@@ -101,6 +101,8 @@ type Coordinator struct {
 	Standing func() Standing
 	// DevicesOn, if set, returns the devices with their parameters evaluated for the node that is about to run one.
 	DevicesOn func(node string) []Device
+	// LevelsOf, if set, returns the levels that are now configured for a target, and whether the configuration is known.
+	LevelsOf func(target string) (levels [][]Device, known bool)
 
 	log   *Log
 	ops   map[string]*op
@@ -250,6 +252,9 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
+		if changed := c.updateLevel(o); changed {
+			continue
+		}
 		l := o.levels[0]
 		st := l.currentStep()
 		switch {

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The levels change while the first device runs. Every device except "broken" succeeds.
+func TestFencingFollowsChangedLevels(t *testing.T) {
+	parse := func(text string) (levels [][]Device) {
+		for level := range strings.FieldsSeq(text) {
+			var devices []Device
+			for id := range strings.SplitSeq(level, ",") {
+				devices = append(devices, Device{ID: id})
+			}
+			levels = append(levels, devices)
+		}
+		return levels
+	}
+	for _, tc := range []struct{ before, after, want string }{
+		{"broken a b", "broken a b", "broken:reboot a:reboot success"},
+		{"broken a b", "broken a,b", "broken:reboot a:off b:off a:on b:on success"},
+		{"broken a", "broken", "broken:reboot failed"},
+		{"a b", "a,b", "a:reboot a:off b:off a:on b:on success"},
+		{"a,b", "a b", "a:off b:off a:on b:on success"},
+		{"a", "b", "a:reboot success"},
+	} {
+		var got []string
+		c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })
+		levels, runners := parse(tc.before), []Runner{{Name: "n1"}}
+		c.LevelsOf = func(string) ([][]Device, bool) { return levels, true }
+		out := c.Start(0, time.Time{}, Request{ID: "op", Target: "n2", Action: "reboot", Timeout: time.Minute}, levels, runners)
+		levels = parse(tc.after)
+		for len(out.Runs) > 0 && len(got) < 10 {
+			r := out.Runs[0]
+			got = append(got, r.Device.ID+":"+r.Action)
+			out = c.Answered(0, time.Time{}, Answer{ID: r.ID, OK: r.Device.ID != "broken"}, runners)
+		}
+		for _, e := range out.Events {
+			got = append(got, e.State)
+		}
+		if text := strings.Join(got, " "); text != tc.want {
+			t.Errorf("levels changed from %q to %q: got %q, want %q", tc.before, tc.after, text, tc.want)
+		}
+	}
+}
