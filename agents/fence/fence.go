@@ -32,6 +32,9 @@ const MetadataTimeout = 30 * time.Second
 // maxReason is the maximum length of an exit reason in bytes.
 const maxReason = 128
 
+// subreaperMark is the environment entry of the subreapers that run fence agents.
+const subreaperMark = "QUORATE_FENCE_SUBREAPER=1"
+
 // Config specifies where fence agents are installed and how they are run.
 type Config struct {
 	Dirs []string // in order of preference; see [Dirs]
@@ -124,6 +127,11 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
+	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {
+		// A separate process enforces the timeout, in case this one hangs or dies. A late agent could otherwise
+		// switch a node that is back in service.
+		cmd.Subreaper = &agents.Subreaper{Mark: subreaperMark, Resource: call.Device, Action: call.Action, Lingers: exec.KillDescendants}
+	}
 	o := c.cfg.Exec.Run(ctx, cmd)
 	o.Stderr = secrets.Blank(o.Stderr)
 	if call.Action != "list" { // do not redact the node list, because a node name may equal a password
