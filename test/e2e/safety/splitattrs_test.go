@@ -1,0 +1,215 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/bare"
+)
+
+// needsAttribute is a clone that may run only on nodes that have the transient attribute "connected".
+const needsAttribute = service + "\nclone all svc\nlocation net all rule -inf: not_defined connected\n"
+
+// clusterWithAttributes returns three nodes that each run an instance of [needsAttribute]. One daemon of
+// one node has its own supervisor. node1 starts first, so that it becomes the DC.
+func clusterWithAttributes(t *testing.T, node int, daemon string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	for n := 1; n <= 3; n++ {
+		if n == node {
+			c.startWithSeparateDaemon(n, daemon)
+		} else {
+			c.start(n)
+		}
+		c.awaitOnline([]int{1, 2, 3}[:n]...)
+		c.run(n, "attrd_updater -n connected -U 1")
+	}
+	c.loadConfig(1, fenceDevice+needsAttribute+"property no-quorum-policy=freeze")
+	c.awaitOutput(1, "crm_mon -1", "Started: [ node1 node2 node3 ]")
+	c.awaitIdle(1)
+	c.write("actions.log", 0o644, "")
+	return c
+}
+
+func (c *cluster) signalProcess(node int, daemon string, sig syscall.Signal) {
+	for _, pid := range bare.Processes(c.path(name(node)), daemon) {
+		c.check(syscall.Kill(pid, sig))
+	}
+}
+
+// splitAll separates all nodes from each other, as the failure of a switch does.
+func (c *cluster) splitAll() {
+	for _, address := range []string{"127.0.0.11", "127.0.0.12", "127.0.0.13"} {
+		c.dropPackets("meta l4proto udp ip saddr " + address + " ip daddr != " + address)
+	}
+	for n := 1; n <= 3; n++ {
+		c.awaitOutput(n, "crm_node -q", "0")
+	}
+}
+
+func (c *cluster) mergeAll() {
+	c.heal()
+	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      3")
+}
+
+// wantInstances checks that the given number of nodes have kept their attributes and run an instance.
+func (c *cluster) wantInstances(count int) {
+	c.t.Helper()
+	c.pause(12 * time.Second)
+	values, _ := c.try(2, "attrd_updater -Q -A -n connected")
+	if strings.Count(values, `value="1"`) != count || len(c.activeNodes()) != count || c.fencings() > 0 {
+		c.t.Errorf("%d fencings, instances on %v, attributes:\n%s", c.fencings(), c.activeNodes(), values)
+	}
+}
+
+func (c *cluster) wantNoInstanceStopped() {
+	c.t.Helper()
+	if actions := c.read("actions.log"); strings.Contains(actions, "stop") {
+		c.t.Errorf("a healthy instance was stopped:\n%s", actions)
+	}
+}
+
+// eachQuorumPolicy runs a network outage with and without a second fault, and checks that the instances outlast it.
+func eachQuorumPolicy(t *testing.T, node int, outage func(c *cluster, faulty bool)) {
+	t.Helper()
+	t.Parallel()
+	for _, policy := range []string{"freeze", "stop"} {
+		for title, faulty := range map[string]bool{"control": false, "fault": true} {
+			t.Run(policy+" "+title, func(t *testing.T) {
+				c := clusterWithAttributes(t, node, "cibd")
+				c.loadConfig(1, "property no-quorum-policy="+policy)
+				c.awaitIdle(1)
+				outage(c, faulty)
+				c.wantInstances(3)
+				if policy == "freeze" {
+					c.wantNoInstanceStopped()
+				}
+			})
+		}
+	}
+}
+
+// Each partition deletes the attributes of the absent nodes. A node must get its own back even if it misses the merge.
+func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
+	eachQuorumPolicy(t, 3, func(c *cluster, missesMerge bool) {
+		c.splitAll()
+		c.pause(5 * time.Second)
+		c.signal(3, "cibd", syscall.SIGTERM)
+		if missesMerge {
+			c.mergeAll()
+			c.startDaemons(3, "cibd")
+			return
+		}
+		c.startDaemons(3, "cibd")
+		c.pause(3 * time.Second)
+		c.mergeAll()
+	})
+}
+
+// The DC must not delete the attributes of nodes that have returned before its deletion could be applied.
+func TestDelayedExpiryKeepsAttributesOfReturnedNodes(t *testing.T) {
+	eachQuorumPolicy(t, 0, func(c *cluster, hangsUntilMerge bool) {
+		c.splitAll()
+		// The hang covers the expiry after 3 s, but is too short to make node1 give up the DC role.
+		c.pause(1500 * time.Millisecond)
+		c.signalProcess(1, "cibd", syscall.SIGSTOP)
+		c.pause(1700 * time.Millisecond)
+		if !hangsUntilMerge {
+			c.signalProcess(1, "cibd", syscall.SIGCONT)
+			c.pause(2 * time.Second)
+		}
+		c.mergeAll()
+		c.signalProcess(1, "cibd", syscall.SIGCONT)
+	})
+}
+
+func TestAttributesSurviveSimultaneousCrashOfDaemons(t *testing.T) {
+	t.Parallel()
+	for _, daemons := range []string{"messagingd", "crmd", "messagingd crmd"} {
+		t.Run(daemons, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.loadConfig(1, "property no-quorum-policy=stop")
+			c.awaitIdle(1)
+			for daemon := range strings.FieldsSeq(daemons) {
+				c.signalProcess(3, daemon, syscall.SIGKILL)
+			}
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// After a minute the snapshots are too old, so each controller must restore its own node's attributes.
+func TestAttributesSurviveOutageOfBothCIBDaemons(t *testing.T) {
+	t.Parallel()
+	type timing struct{ outage, gap time.Duration }
+	for title, after := range map[string]timing{
+		"short outage":               {40 * time.Second, 0},
+		"short outage and late peer": {10 * time.Second, 6 * time.Second},
+		"long outage":                {65 * time.Second, 3 * time.Second},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 2)
+			c.startWithSeparateDaemon(1, "cibd")
+			c.startWithSeparateDaemon(2, "cibd")
+			c.awaitOnline(1, 2)
+			c.run(1, "attrd_updater -n connected -U 1")
+			c.run(2, "attrd_updater -n connected -U 1")
+			c.loadConfig(1, fenceDevice+needsAttribute)
+			c.awaitIdle(1)
+			c.signal(1, "cibd", syscall.SIGTERM)
+			c.signal(2, "cibd", syscall.SIGTERM)
+			c.pause(after.outage)
+			c.startDaemons(1, "cibd")
+			c.pause(after.gap)
+			c.startDaemons(2, "cibd")
+			c.wantInstances(2)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// An outage can end just as the attributes of the absent nodes expire. The window is short, so the test tries many lengths.
+func TestAttributesSurviveOutageThatEndsAtTheirExpiry(t *testing.T) {
+	t.Parallel()
+	const step = 100 * time.Millisecond
+	for offset := time.Duration(0); offset < step; offset += step / 4 {
+		t.Run(offset.String(), func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			for length := 2*time.Second + offset; length < 3*time.Second && len(c.activeNodes()) == 3; length += step {
+				c.splitAll()
+				c.pause(length)
+				c.mergeAll()
+				c.pause(3 * time.Second)
+			}
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// The services keep running while the stack is stopped, so they still need the node's attributes.
+func TestAttributesSurviveStackRestartInMaintenance(t *testing.T) {
+	t.Parallel()
+	for title, restarts := range map[string]bool{"control": false, "restart": true} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.loadConfig(1, "property maintenance-mode=true")
+			c.awaitIdle(1)
+			if restarts {
+				c.stop(3)
+				c.start(3)
+				c.awaitOnline(1, 2, 3)
+				c.awaitIdle(1)
+			}
+			c.loadConfig(1, "property maintenance-mode=false")
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
