@@ -21,8 +21,9 @@ type Event interface{ event() }
 // if it has never persisted one. Ring IDs must never be reused. If the saved number was
 // lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
 //
-// The Durable field is the highest ring sequence number that the caller has reserved on disk in
-// advance for this run, or 0 if it has reserved none.
+// A node must write a ring's sequence number to disk before it joins that ring. To save a write at startup, the
+// caller may store a number well above SavedRingSeq in advance, and pass that number in the Durable field. Otherwise
+// Durable is 0.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
 // A Recv event carries a packet from another node. The caller must already have decrypted
@@ -42,21 +43,21 @@ type Timer struct{ ID TimerID }
 // The caller must first check with [Core.Room] that the message fits in the queue.
 type Submit struct {
 	Body []byte
-	// Flow identifies the local sender. Messages of one flow stay in order. A small message may
-	// overtake the queued messages of other flows, provided that its own flow has no queued
-	// messages; see Core.Quick. Messages of flow 0 never overtake.
+	// The Flow field identifies the local client that sends the message. Each client's messages stay in order. If a
+	// client has nothing in the regular send queue, its small messages may skip that queue (see Core.Quick). A Flow
+	// of 0 disables this shortcut.
 	Flow uint64
-	// Sync marks a message as part of the synchronization that follows the installation of
-	// a new ring. With Config.HoldForSync, sync messages are sent immediately, while other
-	// messages wait for a [SyncDone] event. Sync messages that are still queued when the
-	// next ring is installed are stale and are dropped.
+	// The Sync field marks a sync message, which members use to exchange their state after a new ring is installed.
+	// If Config.HoldForSync is set, only sync messages are sent until a [SyncDone] event arrives. A sync message is
+	// valid for one ring only, so it is dropped if the ring changes before it is sent.
 	Sync bool
 }
 
-// A SuspectDown event reports peers that the link layer considers dead. Peers that went silent
-// together must be reported in one event, because the real fault may be that the local node
-// receives nothing. If the local node declared its peers dead one at a time, the remaining peers
-// would believe the first report and evict a healthy node.
+// A SuspectDown event reports peers that the link layer considers dead.
+//
+// If several peers go silent at once, the caller must report them in one event, because the fault may be the local
+// node's. Suppose that node 1 stops receiving all packets, but at first reports only node 2 as dead. Node 3 would
+// believe that report and evict the healthy node 2.
 type SuspectDown struct{ Nodes []messaging.NodeID }
 
 // A SuspectCleared event reports that a node is reachable, either for the first time or again after
@@ -87,10 +88,10 @@ type Exclude struct{ Nodes []messaging.NodeID }
 // about the same time.
 type Reconfigure struct{ Config Config }
 
-// A Persisted event answers a [PersistRingSeq] action. It reports that the ring sequence number Seq
-// has reached the disk. The state machine does not agree to a ring until that ring's number is on
-// disk. However, it requests each write well in advance, so the caller may answer late and deliver
-// other events in the meantime.
+// A Persisted event reports that the ring sequence number Seq has been written to disk, as requested by a
+// [PersistRingSeq] action. A node cannot join a ring until the ring's number is on disk. The state machine requests
+// each write long before it needs the number, so the caller may write in the background and keep delivering other
+// events.
 type Persisted struct{ Seq uint64 }
 
 func (*Persisted) event()      {}

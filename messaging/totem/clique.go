@@ -11,27 +11,24 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Two nodes cannot share a ring if one cannot hear the other, even if both can hear all other
-// nodes. A rule must decide which of the two stays. Without a rule, the first node to report the
-// fault would stay. The other node would then rejoin through a member that hears both, and the ring
-// would be re-formed forever.
+// This file decides which node stays in the ring when two nodes, A and B, can reach all nodes except each other. They
+// cannot both be members. If the first node to report the fault simply won, A would evict B. B would then rejoin
+// through a third node and evict A, and so on forever.
 //
-// Nodes use their JOIN and merge detect packets to report which peers they cannot hear. If a joining node lacks
-// two-way connectivity with some member, it is admitted only if the resulting ring is larger than the current one.
-// The ring cannot grow forever, so the membership eventually settles.
+// To keep the membership stable, each node lists the peers that it cannot hear in its JOIN and merge detect packets.
+// If these reports show a broken connection between a joining node and a member, the joining node is admitted only if
+// the ring ends up larger. A ring cannot grow forever, so the changes eventually stop.
 //
-// A joining node never replaces a member if the ring would stay the same size. The joining node may have been
-// excluded earlier and may be about to be fenced. Evicting a member in its favor would get that member fenced too, or
-// cost the ring its quorum.
+// In particular, the ring never swaps one member for one joining node. The cluster may be about to fence the joining
+// node, because that node dropped out earlier. After a swap, the cluster would fence the evicted member as well, or
+// lose quorum.
 //
-// These connectivity reports can be slightly out of date. For example, node 2 reports that node 1
-// is dead. Node 1 then restarts, and node 3 hears node 1 before node 2 does. The ring therefore
-// waits before it evicts a member in favor of a newcomer. The wait gives node 2 time to hear node 1
-// and withdraw its report.
+// The ring waits before it evicts a member in favor of a joining node, because connectivity reports can be out of
+// date. For example, node 1 crashes, and node 2 reports that it cannot hear node 1. When node 1 restarts, that old
+// report suggests a broken link between the two. The wait gives node 2 time to hear node 1 and withdraw the report.
 
-// minAdmissionWait applies when a joining node and a member of the ring cannot communicate. The problem must last
-// this long, or for the token timeout if that is longer, before the member may be evicted in favor of the joining
-// node.
+// minAdmissionWait is how long the ring waits before it evicts a member that cannot communicate with a joining node.
+// If the token timeout is longer, the ring waits for that time instead.
 //
 // The wait is needed because a node that was just plugged in reaches some neighbors later than
 // others. The kernel retries address resolution for each neighbor only once a second. The wait
@@ -44,8 +41,8 @@ type report struct {
 	deaf nodeSet
 }
 
-// A doubt records how long a joining node has lacked two-way connectivity with some member of the
-// ring.
+// A doubt value tracks a joining node that cannot communicate with some member of the ring. It records when the
+// problem was first and last seen.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
@@ -192,11 +189,15 @@ func (c *Core) connectedSubset(set nodeSet) nodeSet {
 	}
 }
 
-// tryAdmit reports whether to merge with a joining node and the other members of that node's ring. It always agrees
-// if all nodes can hear each other. Otherwise it finds a subset of nodes that can, and agrees only if that subset
-// includes this node, is larger than this ring, and is larger than the other ring or contains all of it. The
-// connectivity problem must also have lasted for a while (see minAdmissionWait). The nodes outside the subset are
-// then marked as failed.
+// tryAdmit reports whether this ring should merge with the ring of a joining node. The answer is yes if all nodes of
+// both rings can hear each other.
+//
+// If some connections are broken, tryAdmit picks a fully connected subset of the nodes as the merged ring. Both sides
+// must benefit. For this side, the merged ring must be larger and include the local node. For the other side, it must
+// either be larger or keep all of that side's members.
+//
+// A merge that leaves nodes out is delayed in case their connections recover (see minAdmissionWait). When the merge
+// goes ahead, those nodes are marked as failed.
 func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -211,8 +212,9 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	}
 	settled := c.trackUnreachable(from)
 	helpsBoth := len(best) > len(c.memb) && (len(best) > len(others) || others.subsetOf(best))
-	// If merging would not give a larger ring, refuse all joining nodes explicitly. A joining node that has missed
-	// some connectivity reports cannot reach that conclusion itself, and would keep trying.
+	// Record which joining nodes are refused, so that this ring's announcements can tell them to stop trying. They
+	// may lack the connectivity reports to work that out themselves. If the merge would not benefit both rings, all
+	// joining nodes are refused.
 	refused := all.minus(c.memb)
 	if helpsBoth {
 		refused = refused.minus(best)
@@ -229,10 +231,10 @@ func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// shouldDropMembers handles a joining node's claim that some members of this ring have failed. It
-// reports whether to accept the claim and drop those members. To decide, it computes the best
-// possible ring from the current members and the joining nodes. It accepts the claim if that ring
-// includes the local node, omits the accused members, and is larger than the current ring.
+// shouldDropMembers reports whether to evict the members that a joining node has declared failed. It agrees only if
+// the ring would grow as a result. To find out, it picks a fully connected subset of the members and the joining
+// nodes. That subset must be larger than the current ring, include the local node, and contain none of the accused
+// members.
 func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {
@@ -247,17 +249,17 @@ func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bo
 	return best.has(c.self) && len(best) > len(c.memb)
 }
 
-// isAccuserInDoubt reports whether to ignore a membership proposal for now, because its sender may be the faulty
-// node. That is suspected if the sender (the accuser) declares several members failed, and no other member has
-// trouble hearing them. If the accused members are alive, excluding the accuser instead leaves a larger ring.
+// isAccuserInDoubt reports whether to ignore a JOIN packet for now, because its sender may be faulty. For example,
+// node 1 (the accuser) declares nodes 2 and 3 failed, but all other members can still hear them. It is then better to
+// exclude node 1 than to lose two healthy nodes.
 //
-// When an accusation first arrives, this node only starts a membership negotiation, which gives the accused members a
-// chance to answer. The accuser repeats its proposal one join interval later. If fewer than two of the accused
-// members have answered by then, this node accepts the proposal. Otherwise it keeps ignoring the proposal, and the
-// accuser is excluded when an accused member rejects it or the consensus timeout expires.
+// To find out whether the accused members are alive, this node starts a membership negotiation. It checks their
+// answers one join interval later, when the accuser repeats its JOIN packet. If at most one has answered, this node
+// believes the accuser. If two or more have answered, it keeps ignoring the accuser. The accuser is then excluded,
+// either by one of those members or by the consensus timeout.
 //
-// An accusation is never doubted if a second member cannot hear the accused nodes either. The second member cannot
-// withdraw its own accusation, so excluding the first accuser would only cost the ring one more node.
+// If two members both report that they cannot hear a node, they are believed at once. Excluding one of the two would
+// not save the accused node, because the other cannot withdraw its report. The ring would only lose an extra member.
 func (c *Core) isAccuserInDoubt(from messaging.NodeID, theirFailed nodeSet, repeated bool) bool {
 	if !c.memb.has(from) || theirFailed.has(c.self) {
 		return false

@@ -40,10 +40,9 @@ type Config struct {
 	// layer reports a failure sooner, this timeout makes up most of the time needed to
 	// detect a dead node.
 	Token time.Duration
-	// Patience is extra time to wait for the token after the token timeout has expired. The extra
-	// time applies only while no member has been reported silent. Set it only if the caller reports
-	// silent nodes with [SuspectDown] events. The token is retransmitted during the extra time.
-	// Zero disables the extension.
+	// Patience extends the token timeout by this much while all members still appear to be alive, so that a slow ring
+	// is not mistaken for a broken one. Token retransmission continues during the extension. Leave the field at 0
+	// unless the caller reports dead nodes with [SuspectDown] events.
 	Patience time.Duration
 	// TokenRetransmit is how long to wait for evidence that the next member got the
 	// token before retransmitting it. If it is 0, it is set to
@@ -87,9 +86,9 @@ type Config struct {
 	MissCount int
 	// MissTime is how long a message must have been missing before its retransmission is requested.
 	MissTime time.Duration
-	// NoHoldOnRetransmit keeps the token moving while messages are missing
-	// (cancel_token_hold_on_retransmit). If it is not set, a lost retransmission delays
-	// the message by the hold time.
+	// NoHoldOnRetransmit is corosync's cancel_token_hold_on_retransmit. It stops nodes from holding the token while a
+	// member is missing messages. Without it, a member that also misses the retransmission cannot ask again until the
+	// token is released.
 	NoHoldOnRetransmit bool
 
 	// MTU is the maximum size of a packet in bytes. In very large clusters, tokens, JOIN

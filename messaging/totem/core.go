@@ -33,9 +33,9 @@ type Core struct {
 	timers        [numTimers]timer
 	lastStep      time.Duration // time of the last step, for detecting pauses
 	flushUntil    time.Duration // until this time, JOINs are dropped because of a pause
-	forgiven      time.Duration // time added to the token timeout for pauses since the last token
+	forgiven      time.Duration // how far process pauses have extended the current token timeout
 	graceUsed     bool          // the token timeout was already extended once after a process pause
-	patient       bool          // the token timer was extended by Patience
+	patient       bool          // Config.Patience has been added to the current token timeout
 
 	// These fields describe the membership. The ring field is the newest ring that this
 	// node has agreed to, whether or not it is installed. The oldRing field is the
@@ -51,14 +51,14 @@ type Core struct {
 	announced     nodeSet       // nodes that announced that they are leaving
 	suspects      nodeSet       // nodes that the link layer considers dead
 	maxRingSeq    uint64        // highest ring sequence number seen
-	reserved      uint64        // highest number requested to be persisted
-	durable       uint64        // highest number known to be persisted
+	reserved      uint64        // highest ring number that the caller was asked to write to disk
+	durable       uint64        // highest ring number known to be on disk
 	diskWait      int           // how often the protocol has waited for a ring number to reach the disk
 	reports       reports       // which nodes the other nodes cannot hear
 	doubts        []doubt       // newcomers without full connectivity
-	asked         time.Duration // when this node last requested reports
-	answered      time.Duration // when this node last answered such a request
-	joins         int           // join timer expiries since the last ring
+	asked         time.Duration // when this node last requested connectivity reports
+	answered      time.Duration // when this node last answered a request for its connectivity report
+	joins         int           // number of join intervals since the last ring was installed
 	failedToRecv  bool
 	lastCommitSeq uint64
 	originated    bool
@@ -72,12 +72,12 @@ type Core struct {
 	lastSeq   uint64 // token.Seq of the last accepted token
 	unchanged int    // consecutive tokens with the same Seq
 	lastAru   uint64
-	aruCount  int           // consecutive tokens whose Aru (all received up to) was stuck at this node's value
+	aruCount  int           // number of rotations for which this node has been missing the same message
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
-	takesTurn bool          // senders alternate: another node sent exactly one packet between this node's last two
+	takesTurn bool          // this node and another node are taking turns to send one packet each
 	spoke     time.Duration // when this node last sent a message
-	stayEnd   time.Duration // deadline for keeping the token between messages
+	stayEnd   time.Duration // when this node must forward the token, even if it is the only sender
 	held      bool          // the token is held, here or by another node
 	wanted    bool          // a node has asked for the token, so do not hold the next token
 	stored    []byte        // the last token or commit token sent
@@ -85,7 +85,7 @@ type Core struct {
 	storedSeq uint64        // Seq of the stored token
 	passedAt  time.Duration // when the stored token was first sent
 	arrived   bool          // the stored token is known to have arrived
-	lossy     int           // remaining token visits during which the token is retransmitted faster
+	lossy     int           // fast token retransmission stays on for this many more token visits
 	loop      []byte        // a token that this node sends to itself
 	flow      flow
 
@@ -102,7 +102,7 @@ type Core struct {
 	// These fields hold the application messages that are waiting to be sent.
 	queue, syncQueue pack.Queue
 	quick            pack.Queue // small messages that overtake the regular queue
-	quickRun         int        // consecutive packets that had no room for the regular queue
+	quickRun         int        // number of consecutive packets in which small messages crowded out the regular queue
 	waitSync         bool
 	assemblies       map[messaging.NodeID]*pack.Assembly
 }
@@ -122,8 +122,8 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital reports whether the packets that an event causes are important enough to send on all links.
-// That is the case while a ring is being formed, and for a retransmitted token.
+// Vital reports whether the caller should use all network links for the packets that result from an event, to guard
+// against packet loss. It returns true while a ring is being formed, and when the token is retransmitted.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
 	return c.state != Operational || ok && t.ID == TimerRetransmit
@@ -192,7 +192,7 @@ func (c *Core) reconfigure(cfg Config) {
 		return
 	}
 	if cfg.MTU < c.cfg.MTU {
-		c.queue.Admit(&c.quick) // a small message may no longer fit in one packet
+		c.queue.Admit(&c.quick) // the smaller MTU may require fragments, which only the regular queue supports
 	}
 	c.cfg = cfg
 	if !cfg.HoldForSync {
@@ -241,8 +241,8 @@ func (c *Core) onPersisted(seq uint64) {
 // reach the disk before it emits a notice.
 const diskWaitsBeforeNotice = 3
 
-// waitsForDisk reports whether ring number seq has yet to be written to disk. It counts such waits
-// and emits a notice when they pile up.
+// waitsForDisk reports whether the protocol must wait because the ring number seq is not on disk yet. After several
+// such waits in a row, it emits a notice about the slow disk.
 func (c *Core) waitsForDisk(seq uint64) bool {
 	if seq <= c.durable {
 		return false

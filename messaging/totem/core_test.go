@@ -259,8 +259,8 @@ func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 	}
 }
 
-// The next step reuses the memory of the returned actions, but the bodies that they
-// point to must remain valid.
+// A delivered message body must stay intact after later calls of Step, even though Step reuses the memory of the
+// actions that it returns.
 func TestLaterStepsDoNotOverwriteReturnedData(t *testing.T) {
 	s := formedScript(t, 1, nil)
 	c := s.cores[0]

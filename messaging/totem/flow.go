@@ -9,9 +9,9 @@ import "github.com/quorate/quorate/messaging/totem/wire"
 // sent in the last rotation, and the packets still queued. At each token visit, a node replaces its
 // previous contribution to those totals with its current one.
 type flow struct {
-	sent     int  // packets sent in the last visit, or so far in this one
-	again    bool // packets were already sent in this visit
-	backlog  int  // packets queued at the last visit
+	sent     int  // packets that this node sent during its latest token visit
+	again    bool // this node has already sent packets during the current token visit
+	backlog  int  // packets that were waiting to be sent at the previous token visit
 	backlogN int  // packets queued at this visit
 }
 

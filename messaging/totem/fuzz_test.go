@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A snapshot holds a node's serialized state, taken just after a change of its protocol state. It
-// also holds the packets that the node received next, encoded as fuzz input.
+// A snapshot is a starting point for fuzzing. It holds a serialized Core that has just entered a new protocol state,
+// such as Gather. It also holds the packets that the node received next, encoded as fuzz input.
 type snapshot struct {
 	state []byte
 	at    time.Duration

@@ -54,7 +54,7 @@ func (c *Core) startJoin() {
 
 func (c *Core) sendJoin() {
 	if c.state != Gather || c.waitsForDisk(c.maxRingSeq+4) {
-		return // do not propose a ring that this node cannot commit to yet
+		return // do not propose a ring until its number is on disk
 	}
 	c.stats.JoinsSent++
 	j := wire.Join{RingSeq: c.ring.Seq, Proc: c.proc, Failed: c.failed, Deaf: c.suspects}
@@ -82,14 +82,14 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.reports.update(from, j.Deaf)
 	switch c.state {
 	case Operational:
-		// Ignore a JOIN packet that lists this node as failed. Also ignore a member's JOIN packet
-		// from before the current ring.
+		// Ignore the JOIN packet if it lists this node as failed. Also ignore it if it is stale, that is, if a member
+		// sent it before the current ring was formed.
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A restarted node has a higher ring number, which this node must write to disk. Keep the
-		// current ring running until that write is done, and admit the node afterwards. Ignoring
-		// this JOIN packet is harmless, because the node keeps sending more.
+		// A restarted node joins with a higher ring number, and this node cannot form a ring with it until that
+		// number is on the local disk. Ignore its JOIN packets during the write, so that the current ring keeps
+		// running. The restarted node keeps retrying and is admitted afterwards.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) || !c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
@@ -101,8 +101,8 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.processJoin(from, j, repeated)
 }
 
-// processJoin merges another node's proposal into this node's proposal. The repeated parameter is
-// true if the sender has already reported the same unreachable nodes.
+// processJoin merges the membership proposed in a JOIN packet into this node's own proposal. The repeated parameter
+// is true if the sender's list of unreachable nodes is the same as in its previous report.
 func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	if j.Leave {
 		c.onLeave(from)
@@ -113,20 +113,21 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join, repeated bool) {
 	switch {
 	case c.failed.has(from):
 	case c.isAccuserInDoubt(from, failed, repeated):
-		// Halve the consensus timeout, so that the new ring forms before the quorum lease expires. The sender has
-		// already taken about one token timeout to notice that it cannot hear some members.
+		// Halve the consensus timeout, because the new ring must form before the members' quorum leases expire. Part
+		// of the lease time is already used up: the sender of this JOIN packet needed about one token timeout to
+		// detect the fault.
 		c.shortenTimer(TimerConsensus, c.cfg.Consensus/2)
 	default:
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// During a negotiation, answer a JOIN packet only if it changed this node's proposal. Otherwise two nodes that
-	// disagree would keep answering each other and cause a packet storm. Such nodes are separated when the consensus
-	// timeout expires.
+	// During a membership negotiation, answer a JOIN packet only if it changed this node's proposal. Answering every
+	// packet would cause a packet storm between two nodes that disagree. The consensus timeout ends such a
+	// disagreement by putting the nodes in separate rings.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
-	// If the proposals are equal after the merge, the sender already agrees and does
-	// not need to send another JOIN.
+	// If this node now proposes the same membership as the sender, count the sender as agreeing, without waiting for
+	// another JOIN packet from it.
 	if c.state == Gather && proc.equal(c.proc) && failed.equal(c.failed) {
 		c.consensus = c.consensus.with(from)
 		c.checkConsensus()
@@ -150,8 +151,8 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	theirs := theirFailed.minus(failed)
 	switch {
 	case max(len(proc), len(failed)+len(theirs)) > MaxNodes:
-		// The merged sets are larger than any ring can be, and other nodes could not
-		// decode a JOIN packet that lists them. Treat the sender as failed instead.
+		// Merging the two proposals would list more than MaxNodes nodes, so other nodes would reject this node's JOIN
+		// packets as malformed. Discard the sender's proposal, and treat the sender as failed.
 		proc, failed = c.proc, failed.with(from)
 	case theirs.has(c.self):
 		// The sender rejects this node, so the two cannot share a ring.
@@ -159,10 +160,9 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
-		// The sender is a joining node that claims that members of this node's ring have failed, and dropping those
-		// members would not give a larger ring (see shouldDropMembers). Reject the claim, so that a misinformed node
-		// cannot evict members. Also leave the sender out of the ring for now, because it would keep repeating the
-		// claim.
+		// A node outside the ring has declared some of our members failed. It may be misinformed, and evicting them
+		// would not lead to a larger ring (see shouldDropMembers), so keep them. Exclude the outside node for now,
+		// because it would keep repeating its claim.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -200,10 +200,9 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// onConsensusTimeout marks the nodes that have not agreed to the membership as failed, and restarts
-// the membership negotiation. There is one exception. If all nodes have agreed and only the commit
-// token is missing, the method first waits one more token timeout. The again parameter is true for
-// the call that follows that extra wait.
+// onConsensusTimeout restarts the membership negotiation without the nodes that have failed to agree in time. If all
+// nodes have agreed, the commit token may merely be late, so the method waits one more token timeout instead. If that
+// wait also expires, the method is called a second time with the again parameter set.
 func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -244,7 +243,7 @@ func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 		}
 	}
 	if nodeSet(m.Refused).has(c.self) {
-		return // that ring would ignore this node
+		return // the other ring refuses to admit this node
 	}
 	switch c.state {
 	case Operational:
@@ -283,15 +282,14 @@ func (c *Core) onSuspectDown(dead []messaging.NodeID) {
 		}
 	}
 	if len(concerned) > 0 {
-		c.lossy = 0 // a dead node, not a lossy link, explains the lost tokens
+		c.lossy = 0 // stop fast retransmission: the tokens were lost because a node died
 		c.failed = c.failed.union(concerned)
 		c.enterGather("links to " + concerned.names() + " are down")
 	}
 }
 
-// exclude leaves members out of the next ring at the request of the layer above. These members are
-// still alive, so their removal counts as an eviction. A node that is evicted repeatedly must wait
-// before it may rejoin.
+// exclude handles an [Exclude] event by forming a new ring without the given members. They may rejoin, but a node
+// that is excluded repeatedly is subject to the same backoff as any other evicted node.
 func (c *Core) exclude(unfit []messaging.NodeID) {
 	out := c.memb.filter(func(n messaging.NodeID) bool { return n != c.self && slices.Contains(unfit, n) })
 	if c.state == Operational && len(out) > 0 {
@@ -324,8 +322,8 @@ func (c *Core) onNodeReachable(n messaging.NodeID) {
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
 	case c.state == Operational && !c.memb.has(n) && !c.penalties.isAnyBlocked(c.now):
-		// Withdraw this node's earlier report that it cannot hear node n. Such reports travel in
-		// merge detect packets, so send one even though this node is not the ring's representative.
+		// Tell the other nodes that this node can hear node n again. Merge detect packets carry that information, so
+		// send one now, although normally only the member with the lowest ID sends them.
 		c.broadcastMergeDetect(false)
 	}
 }
@@ -338,17 +336,16 @@ func (c *Core) broadcastMergeDetect(ask bool) {
 
 func (c *Core) unsuspect(n messaging.NodeID) { c.suspects = c.suspects.minus(nodeSet{n}) }
 
-// sendMergeDetect announces this ring to other rings, whether this ring is busy or idle.
-// Only the representative (the member with the lowest ID) sends the announcement. That is
-// enough, because another ring could not merge with this one without hearing the
-// representative.
+// sendMergeDetect announces this ring, whether busy or idle, so that other rings can merge with it. Only the member
+// with the lowest ID sends the announcement. Announcements from other members would not help, because a merge
+// succeeds only if the other ring can hear that member.
 func (c *Core) sendMergeDetect() {
 	if c.state != Operational || c.memb[0] != c.self {
 		return
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
 	if c.penalties.isAnyBlocked(c.now) {
-		return // announcing the ring would invite an evicted node back during its backoff
+		return // stay silent, or an evicted node would try to rejoin before its backoff ends
 	}
 	c.broadcastMergeDetect(false)
 }

@@ -13,11 +13,11 @@ import (
 type slot struct {
 	packet   []byte // the whole Mcast packet, nil while it is missing
 	origin   messaging.NodeID
-	recovery bool // a recovery copy, not delivered to the application
-	copied   bool // a member has retransmitted it in this recovery
+	recovery bool // the packet wraps a message of an old ring, and is not delivered itself
+	copied   bool // some member has retransmitted the message during the current recovery
 
-	misses    int           // token visits at which it was missing
-	missSince time.Duration // time of the first such visit
+	misses    int           // number of token visits during which the message was missing
+	missSince time.Duration // when the message was first found missing, or was last requested
 }
 
 // A msgSet holds the messages of one ring that may still be needed.

@@ -13,10 +13,9 @@ import (
 // backoff, a node with one-way connectivity would join and be evicted forever, and would
 // stall the whole ring each time.
 //
-// While an evicted node is in backoff, the local node sends no merge detect packets. Such a packet
-// would make the evicted node try to merge. That attempt would time out, and the evicted node would
-// put the local node in backoff too. The two nodes could then take turns refusing each other
-// forever.
+// While an evicted node is in backoff, the local node does not announce its ring with merge detect packets. An
+// announcement would invite the evicted node to join, only to be ignored. The evicted node would then consider the
+// local node faulty and impose a backoff of its own. The two nodes could take turns refusing each other forever.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction
@@ -56,9 +55,9 @@ func (p *penalties) recordEviction(n messaging.NodeID, now, unit time.Duration) 
 	}
 }
 
-// cancelEviction removes a recent eviction of node n from the count, because the link
-// layer reports that the node was really down. A node that crashes and restarts does not
-// need backoff.
+// cancelEviction stops a recent eviction of node n from counting toward that node's backoff. It is called when the
+// link layer reports that the node is down. Backoff is meant for nodes with faulty connections, so a node that simply
+// crashed may rejoin at once.
 func (p penalties) cancelEviction(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {

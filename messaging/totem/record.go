@@ -152,10 +152,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // sumEdge is the number of bytes at each end of a packet or message that Sum includes.
 const sumEdge = 64
 
-// Sum returns a checksum of the actions of one step. A replay compares this checksum with that of
-// the original run. Sum runs at every step and must be cheap. For a long packet or message, it
-// therefore covers only the length and a few bytes at each end. The skipped bytes were copied from
-// a recorded event, and a replay checks them when it compares the state.
+// Sum returns a checksum of the actions from one call of Step, so that a replay can be compared with the recorded
+// run. To stay cheap, it hashes only the length and the two ends of a long packet or message. The bytes in between
+// come straight from a recorded event, and are checked when the replay compares the full state.
 func Sum(actions []Action) (sum uint32) {
 	var head [32]byte
 	put := func(kind byte, x uint32, y, z uint64, body []byte) {

@@ -37,7 +37,7 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 func (c *Core) planRetrans(ct *wire.Commit) {
 	c.retrans = nil
 	low, high := c.cur.aru, c.cur.high
-	lower := uint64(0) // a member with a lower ID has all messages up to here
+	lower := uint64(0) // members with lower IDs will retransmit the messages up to this number
 	for i := range ct.Members {
 		m := &ct.Members[i]
 		if !c.transMemb.has(m.Node) {
@@ -73,9 +73,9 @@ func (c *Core) nextRetrans() *slot {
 	return nil
 }
 
-// recoverCopy stores a recovered message of this node's old ring as soon as it arrives,
-// so that progress is kept if recovery has to restart. Messages of other old rings are
-// ignored.
+// recoverCopy stores a message from this node's previous ring that a member has retransmitted during recovery. The
+// message is stored at once, so that it is not lost if recovery has to restart. When rings merge, this node also
+// receives the other rings' retransmissions, and ignores them.
 func (c *Core) recoverCopy(packet []byte) {
 	m, err := wire.DecodeMcast(packet)
 	if err != nil {

@@ -32,9 +32,9 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// Small messages may overtake the regular send queue (see Core.Quick). maxQuick limits the total
-// size of such waiting messages in bytes. After maxQuickRun consecutive packets of such messages,
-// the regular queue gets a turn.
+// These constants limit the priority queue, which lets small messages skip the regular send queue (see Core.Quick).
+// The priority queue holds at most maxQuick bytes. After it has filled maxQuickRun packets in a row, the regular
+// queue gets a turn.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32
@@ -156,10 +156,9 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// This data packet is from another ring, but it must not trigger a merge. The packet may be
-		// stale. In addition, a merge needs the other ring's representative (its member with the
-		// lowest ID), which may be unreachable even though the packet's sender is reachable. Only
-		// the representative's announcement triggers a merge; see sendMergeDetect.
+		// Drop a data packet from another ring, and do not try to merge with that ring. The packet may be stale, and
+		// it does not prove that the ring's representative (its member with the lowest ID) is reachable. A merge
+		// needs the representative, so wait for its announcement; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}

@@ -23,9 +23,12 @@ const (
 // packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer holds the deadline of one protocol timer. The state machine has no clock, so it asks its caller to run a
-// real timer. To save two timer operations per token, the real timer is restarted only if the deadline moves earlier.
-// If the deadline moves later, the real timer fires early and is then set for the remaining time.
+// A timer holds the deadline of one protocol timeout. The state machine has no clock, so its caller runs a real timer
+// for it.
+//
+// Every token postpones two deadlines, and restarting the real timers each time would be expensive. A real timer is
+// therefore restarted only if its deadline moves earlier. If the deadline is postponed, the real timer fires too
+// early and is then set for the remaining time.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -84,14 +87,13 @@ func (c *Core) onTimer(id TimerID) {
 	case TimerPause:
 		c.setTimer(TimerPause, c.cfg.Token/5)
 	case TimerSelf:
-		// Nothing needs to be done here, because Step passes on the pending token before
-		// it returns.
+		// This timer exists only to trigger a call of Step, which resumes passing the token on a single-node ring.
 	}
 }
 
-// detectPause checks whether this process was paused. After a pause, the packets in the process's
-// sockets are older than they appear. TimerPause normally causes at least five steps per token
-// timeout, so a long gap between two steps indicates a pause.
+// detectPause checks whether this process was paused, in which case the packets waiting in its sockets may be stale.
+// A periodic timer (TimerPause) makes Step run at least five times per token timeout, so a much longer gap between
+// two calls indicates a pause.
 func (c *Core) detectPause() {
 	gap := c.now - c.lastStep
 	c.lastStep = c.now
@@ -104,11 +106,12 @@ func (c *Core) detectPause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// When this process is paused, the token timeout is extended by the length of the pause. The
-// extension is limited to minPauseAllowance or one token timeout, whichever is longer. The limit is
-// generous because suspending or migrating a virtual machine pauses it for seconds. The other nodes
-// may be paused too if they share the host. If they were not paused and have formed a new ring,
-// this node learns that from their packets when it resumes.
+// When this process is paused, the token timeout is extended by the length of the pause. The extension is at most
+// minPauseAllowance or one token timeout, whichever is longer.
+//
+// The allowance is several seconds because suspending or migrating a virtual machine takes that long. If all nodes
+// share a host and were paused together, their ring survives. If the other nodes kept running and formed a new ring,
+// this node finds out from their packets when it resumes.
 const minPauseAllowance = 4 * time.Second
 
 // extendTokenTimeout extends the token timeout by the time for which this process was paused,

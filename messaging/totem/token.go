@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Free a message only after two consecutive tokens have shown, in their Aru ("all received up to") field,
-		// that every member has it. One token is not enough, because a member may raise Aru without knowing that a
-		// node further along the ring is still missing messages. That node lowers Aru again before the token returns
-		// here.
+		// Free the messages that every member has received, according to the token's Aru ("all received up to")
+		// field. Aru can briefly be too high, because one member may raise it before the token reaches another member
+		// that is missing messages. That error is corrected within one rotation, so use the lower Aru of the last two
+		// tokens.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,9 +59,9 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// updateAru updates the token's Aru ("all received up to") field with the sequence number up to which this node has
-// received all messages. Any node may lower the field. Once a node has lowered it, only that node may raise it again.
-// If no node is holding the field down, any node may raise it.
+// updateAru updates the token's Aru ("all received up to") field, which tracks the member that is furthest behind in
+// receiving messages. A node that is behind lowers Aru to its own position, and puts its ID in AruAddr. Only that
+// node may then raise Aru. Once it has caught up, it clears AruAddr, and any node may raise Aru again.
 func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -96,14 +96,15 @@ func (c *Core) acceptToken(t *wire.Token) {
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
-// If two nodes take turns sending, as with requests and replies, the node whose turn is next gets the first chance to
-// keep the token.
+// There is an exception for two nodes that send alternately, such as a client and a server. After the client's
+// request, the server is likely to send next. The token therefore waits at the server first, instead of at the most
+// recent sender.
 //
-// Normally the token is kept only once the ring is idle. A node that is the only sender (see
-// Core.isSoleSender) keeps the token without waiting for that.
+// Normally a node keeps the token only after the token has circulated for a while without new messages. If only one
+// node is sending (see Core.isSoleSender), that node keeps the token right away.
 //
-// When this node forwards the token, the method also records whether another node might keep it. If so, this node has
-// to request the token the next time it wants to send (see Core.cancelHold).
+// As a side effect, shouldHold sets c.held if the token may stop at another node. The flag tells this node that it
+// must ask for the token before its next message (see Core.cancelHold).
 func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -136,13 +137,11 @@ func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 // These constants apply when a single node sends one message at a time. That node keeps the token
 // between messages, so each message costs one packet instead of a full rotation.
 const (
-	// maxTokenStay limits how long one node keeps the token to send its messages. The limit is
-	// needed because a member that missed the last message notices the loss only when it
-	// gets the token.
+	// maxTokenStay limits how long one node may keep the token while it sends messages. The token must circulate now
+	// and then, because it is the only way for a member to discover that it has missed the latest message.
 	maxTokenStay = 20 * time.Millisecond
-	// Messages that are submitted less than streamGap apart count as a stream. The token
-	// keeps circulating during a stream, so that the messages submitted during one
-	// rotation can share packets.
+	// If a node submits messages less than streamGap apart, it forwards the token instead of keeping it. The messages
+	// then accumulate until the token returns, so several of them can share a packet.
 	streamGap = 30 * time.Microsecond
 )
 
@@ -156,14 +155,15 @@ func (c *Core) isSoleSender(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyIdleRotations is how many idle rotations the token must make before a node may hold it, if some member is
-// missing messages. That member waits briefly before it requests a retransmission, and it needs the token to make the
-// request. On a fast network, the token makes many rotations during that wait.
+// lossyIdleRotations keeps the token of an idle ring moving while a member is missing messages. No node may hold the
+// token until it has made this many rotations, because the member needs the token to request a retransmission. The
+// number is high because the member waits briefly before its request, and a fast network completes many rotations in
+// that time.
 const lossyIdleRotations = 30
 
-// firstHold is how long a node holds the token when the ring first becomes idle. The hold time
-// doubles with each idle rotation, up to Config.Hold. The first hold is short because another node
-// may want the token, and its request to cancel the hold may be lost.
+// firstHold is how long a node holds the token when the ring first becomes idle. The time doubles with each idle
+// rotation, up to Config.Hold. Starting with a short time limits the delay if another node asks for the token and its
+// request is lost.
 const firstHold = 4 * time.Millisecond
 
 func (c *Core) holdTime(t *wire.Token) time.Duration {
@@ -229,16 +229,16 @@ func (c *Core) retransmitRequested(t *wire.Token, s *msgSet, allowed int) int {
 	return sent
 }
 
-// A member is reported as lossy once the number of packets retransmitted for it within
-// lossReportWindow reaches lossReportThreshold. The report names the member, which is
-// more useful to an administrator than a list of lost sequence numbers.
+// These constants control the warning about a member that loses many packets. The warning is issued after
+// lossReportThreshold retransmissions within lossReportWindow. It names the member, which is more useful to an
+// administrator than a list of lost sequence numbers.
 const (
 	lossReportWindow    = 10 * time.Second
 	lossReportThreshold = 100
 )
 
-// trackLossyMember attributes retransmitted packets to member n, which is furthest behind
-// in receiving messages.
+// trackLossyMember counts retransmitted packets, and emits a notice if there are too many. The notice blames member
+// n, the member that is furthest behind in receiving messages.
 func (c *Core) trackLossyMember(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {
 		return
@@ -334,17 +334,18 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// These constants speed up token retransmission on a lossy network. Normally, a node retransmits
-// the token if it sees no sign of the token's arrival within Config.TokenRetransmit. That wait is
-// longer than any node holds the token.
+// These constants speed up token retransmission on a lossy network. The normal retransmission interval is
+// Config.TokenRetransmit. It is longer than any node may hold the token, so that a held token is not mistaken for a
+// lost one.
 //
 // The normal retransmission interval is too long for a lossy network. Only a few retransmissions fit into one token
 // timeout, and after one loss, more are likely. With that interval, three nodes with 30% packet loss would re-form
 // the ring six times a minute. With 50% loss, they would hardly ever have a ring.
 //
-// After a token has been lost, the retransmission interval is therefore divided by
-// lossyRetransmitFactor for the next lossyVisits token visits. Each further retransmission restarts
-// that period, unless the token is being held. A ring without packet loss is unaffected.
+// A node that has had to retransmit the token therefore switches to a shorter interval: the normal one divided by
+// lossyRetransmitFactor. It switches back after lossyVisits token visits without a retransmission. An early
+// retransmission is not taken as a sign of loss if another node may simply be holding the token. A ring without
+// packet loss is unaffected.
 const (
 	lossyRetransmitFactor = 8
 	lossyVisits           = 32
@@ -381,8 +382,8 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold forwards the token that this node is holding. If the parameter is true, a node that
-// is the only sender may keep the token for further messages instead.
+// releaseHold stops holding the token: it sends any queued messages and forwards the token. As an exception, if the
+// stay argument is true and no other node is sending, this node may keep the token for its next message.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
@@ -402,8 +403,8 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	// Record whether another node may now hold the token. That is possible if no message has been
-	// sent on this ring yet, or if the ring has only just become idle.
+	// Record whether the token may now stop at another node, in which case this node must ask for it before sending.
+	// That can happen before the ring's first message, and just after the ring has become idle.
 	c.held = c.storedSeq == 0 || c.unchanged == c.cfg.SeqnoUnchanged
 	c.sendStored()
 	c.awaitTokenArrival()
@@ -423,9 +424,9 @@ func (c *Core) cancelHold() {
 		return
 	}
 	if c.lastMine > 0 && c.lastMine == c.storedSeq {
-		// Do not hold the token when it next arrives, although this node sent the last message and normally would.
-		// After the HoldCancel packet below, the other nodes assume that the token is circulating and do not ask for
-		// it.
+		// This node sent the last message, so it would normally hold the token when the token next arrives. Prevent
+		// that, because the HoldCancel packet below makes the other nodes assume that the token keeps moving. They
+		// would wait for the token instead of asking for it.
 		c.wanted = true
 	}
 	c.stats.HoldCancels++
@@ -444,7 +445,7 @@ func (c *Core) onHoldCancel(h wire.HoldCancel) {
 		c.releaseHold(false)
 		return
 	}
-	c.wanted = true // the token may be on its way to this node
+	c.wanted = true // the token may be on its way here; do not hold it when it arrives
 }
 
 // recordRotation updates the smoothed rotation time of a busy ring.

@@ -19,8 +19,8 @@ const (
 	wordSize = 4
 	cutSize  = wordSize + 8 // a fragment's header adds the message size and the offset
 
-	// CutExtra is how many bytes longer a chunk's header is if the chunk is a fragment. A payload
-	// may therefore need this much more space than [Queue.Bytes] reports.
+	// CutExtra is the additional header size of a message fragment, compared with a whole message. [Queue.Bytes] does
+	// not count these bytes, so add them when sizing a buffer.
 	CutExtra = cutSize - wordSize
 
 	// MinCapacity is the smallest payload capacity that can carry any message data.
@@ -85,8 +85,8 @@ func (q *Queue) Restart() {
 // packed from the first message. The returned slice aliases the queue's storage.
 func (q *Queue) Contents() (msgs []Item, offset int) { return q.msgs[q.head:], q.offset }
 
-// Refill restores the queue from the values that [Queue.Contents] returned. It returns false if the
-// offset does not fit the first message.
+// Refill restores the queue from the values that [Queue.Contents] returned. It returns false if the offset lies
+// outside the first message.
 func (q *Queue) Refill(msgs []Item, offset int) bool {
 	*q = Queue{}
 	if offset < 0 || offset > 0 && (len(msgs) == 0 || offset >= len(msgs[0].Body)) {
@@ -103,9 +103,8 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit moves all messages from another queue to the front of q. If q has started to pack a
-// message, the moved messages go directly after that message. The source queue must not contain a
-// partly packed message.
+// Admit moves all messages from another queue to the front of q. If the first message of q is already partly sent, it
+// stays first. The other queue must not contain a partly sent message.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {
@@ -152,9 +151,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 			b = q.packWhole(b, msg)
 			continue
 		}
-		// Do not start to fragment a new message if the packet has too little room left for a
-		// useful fragment. This check does not apply to a message that is already partly sent,
-		// because the receiver is waiting for the rest.
+		// If the packet is nearly full, leave a new message for the next packet instead of splitting off a tiny
+		// fragment. A partly sent message is always continued, because the receiver is waiting for the rest.
 		if q.offset == 0 && room < capacity && room < MinCapacity {
 			break
 		}
@@ -185,8 +183,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message from the queue. The argument says how many of that message's bytes are still included
-// in the queue's byte count.
+// pop removes the first message from the queue, and subtracts its remaining bytes from the queue's size. The caller
+// passes the number of remaining bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++

@@ -89,10 +89,12 @@ func DecodeJoin(b []byte) (Join, error) {
 	return j, nil
 }
 
-// MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence numbers.
-// The limits ensure that incrementing these numbers never overflows. A genuine ring number starts
-// at no more than the Unix time × 256, so a number above MaxRingSeq must be corrupt. The decoders
-// reject such a number, because other nodes would adopt it and keep it across restarts.
+// MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence numbers, so that incrementing
+// them never overflows.
+//
+// The decoders reject a ring number above MaxRingSeq as corrupt. Real ring numbers are far lower, because they start
+// at the Unix time × 256 or less. If a corrupt number were accepted, it would spread to all nodes and survive their
+// restarts.
 const (
 	MaxRingSeq = 1 << 48
 	MaxSeq     = math.MaxUint64 >> 1

@@ -206,7 +206,7 @@ func TestUnsortedNodeListsAreRejected(t *testing.T) {
 	}
 }
 
-func TestCommitTokenIsRejectedUnlessRepresentativeHasLowestID(t *testing.T) {
+func TestCommitTokenMustListRepresentativeFirst(t *testing.T) {
 	c := Commit{Ring: messaging.RingID{Rep: 2}, Members: []CommitMember{{Node: 1}, {Node: 2}}}
 	if _, err := DecodeCommit(c.Append(nil)); !errors.Is(err, ErrValue) {
 		t.Errorf("got %v", err)
