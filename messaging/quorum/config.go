@@ -14,9 +14,9 @@ import (
 // are configured or set at run time.
 const MaxVotes = 1 << 20
 
-// maxSum caps any sum of votes. The cap is higher than the total votes of the largest possible
-// cluster with a quorum device. A lower cap could keep the expected votes below the cluster's
-// total, and two partitions could then be quorate.
+// maxSum caps any sum of votes. It must exceed the total votes of the largest possible cluster, including a quorum
+// device. Otherwise the expected votes could be capped below the real total, and two partitions could each appear to
+// have a majority.
 const maxSum = 512 * MaxVotes
 
 // DefaultWindow is the default time that last_man_standing waits after losing a node
@@ -39,10 +39,12 @@ type Config struct {
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
 	WaitForAll bool
-	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it
-	// contains the tie breaker node. The tie breaker is the first node in the TieBreakers list that
-	// belonged to the last quorate membership. If the list is empty, the tie breaker is the node of
-	// that membership with the lowest ID, or with the highest ID if TieHighest is set.
+	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if it contains the tie breaker
+	// node.
+	//
+	// The tie breaker is chosen among the members of the last quorate partition. By default it is the member with the
+	// lowest ID, and TieHighest selects the highest ID instead. A non-empty TieBreakers list overrides both: the
+	// first member in the list is chosen.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
@@ -53,9 +55,9 @@ type Config struct {
 	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
 	// the configured value. It implies the option Tracking.
 	AllowDownscale bool
-	// If the Tracking option is set, the node remembers the highest expected votes that it has ever
-	// seen. The Tracked field is the value that was stored before the daemon started. A [Track]
-	// action asks the caller to store a new value.
+	// The Tracking field enables expected_votes_tracking, which remembers the highest value of the expected votes
+	// across restarts. The caller saves that value whenever it gets a [Track] action, and passes it back in the
+	// Tracked field at the next start.
 	Tracking bool
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
@@ -127,17 +129,18 @@ type Info struct {
 	Votes    uint32
 	Expected uint32
 	Flags    Flags
-	// These fields describe the last membership in which the sender was quorate. Tie is that
-	// membership's tie breaker node, or 0 if there is none. Epoch is its ring number, or 0 if the
-	// sender has not been quorate since it started. Ring numbers increase even across restarts, so
-	// the node with the highest Epoch was quorate most recently.
+	// The Epoch field is the number of the last ring in which the sender had quorum, or 0 if it has not had quorum
+	// since it started. Ring numbers increase even across restarts, so the node with the highest Epoch had quorum
+	// most recently. The Tie field is the tie breaker node of that ring, or 0 if there was none.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the number of the ring in which the expected votes were last lowered, or 0 if they never were. Once
-	// they have been lowered, a member's votes count only if the member has been quorate in that ring or a later one.
+	// The Base field is the number of the ring that last lowered the expected votes, or 0 if none has. A node that
+	// was absent from that ring is not part of the lowered total. Its votes are therefore ignored until it has
+	// rejoined a quorate ring.
 	Base uint64
-	// The Memory field holds what the sender knows about the quorum rules. Nodes that run an older
-	// Quorate release, which has no rules, leave it nil and use the Tie and Base fields instead.
+	// The Memory field tells the other members which tie breaker and expected votes the sender has agreed to (see
+	// [Rule]). It is nil if the sender runs a Quorate release that predates the Rule type. Receivers then read the
+	// Tie and Base fields instead.
 	Memory *Memory
 }
 
@@ -212,7 +215,8 @@ type Waiting struct{ Total, Expected uint32 }
 // Info to [Core.Update].
 type Tell struct{}
 
-// A Track action asks the caller to persist the highest expected votes.
+// A Track action asks the caller to save the expected votes on disk, because they have reached a new maximum (see
+// Config.Tracking).
 type Track struct{ Votes uint32 }
 
 // A Propose action asks the caller to multicast a rule. All members, including this node, pass

@@ -31,9 +31,9 @@ func (c *Core) totalVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal returns this partition's total votes, calculated so that all members get the same
-// result. It includes the quorum device's votes if any member has announced having them. In
-// contrast, totalVotes includes them only if the local node has them.
+// orderedTotal returns this partition's total votes. Unlike totalVotes, it gives the same result on all members,
+// because it uses only what the members have announced. It counts the quorum device if any member has announced the
+// device's vote, whereas totalVotes checks only the local node.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -76,7 +76,7 @@ func (c *Core) recalculate(out []Action) []Action {
 	}
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
-		votes += c.cfg.Device.Votes // whether or not the device has cast its vote
+		votes += c.cfg.Device.Votes // a registered device adds to the expected votes even while it is not voting
 	}
 	self := c.nodes[c.cfg.Self]
 	high := max(self.info.Expected, votes)
@@ -176,9 +176,9 @@ func (c *Core) Result() Result {
 	return r
 }
 
-// KeepsQuorum reports whether the current membership is quorate and would stay quorate with only
-// the given members. The caller must not pass a member that has restarted since the votes were last
-// counted. The quorum device's vote counts if this node has it for the newest ring.
+// KeepsQuorum reports whether this partition has quorum and would keep it if only the given members remained. The
+// quorum device counts if it has voted for this node in the newest ring. The caller must leave out any member that
+// has restarted since the last vote count.
 func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 	if !c.quorate || !slices.Contains(stayed, c.cfg.Self) {
 		return false
@@ -191,8 +191,8 @@ func (c *Core) KeepsQuorum(stayed []messaging.NodeID) bool {
 		}
 		n := *c.nodes[id]
 		if n.info.Memory != nil && c.informed && !c.round.uninformed {
-			// Every member has confirmed a quorum rule by now, so set Memory.Informed for this member. The flag may
-			// still have been false when the member last announced its state.
+			// The stored copy of this member's Informed flag may be out of date, because it dates from when the ring
+			// was formed. All members have confirmed a quorum rule by now, so treat the flag as set.
 			memory := *n.info.Memory
 			memory.Informed = true
 			n.info.Memory = &memory

@@ -9,28 +9,29 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// A lease is measured from the second-to-last time that its node received the token. The token has made a full
-// rotation since then, so every other member received the token after the lease began.
+// The token renews the lease, but with a delay of one rotation. If a node receives the token at time t1 and again at
+// t2, its lease runs from t1. The token's return proves that every other member received the token after t1.
 //
-// A node can therefore tell when the leases of all other members have expired: at the latest, one lease length after
-// it last received the token itself. It adds [Lease.Margin] to that time to allow for clock drift.
+// As a result, if a node last received the token at time t, no other member's lease can have started after t. All
+// their leases therefore expire by t plus the lease length. The node waits a little longer ([Lease.Margin]) to allow
+// for clock drift.
 type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// These fields apply while the node has left a ring but still uses that ring's quorum view, because no newer view
-	// has arrived. The parted flag is true during that time. The two timestamps record when the lease on the old view
-	// began, and when the node last received the token before it left.
+	// After a node leaves a ring, it keeps using that ring's quorum result until the next ring has counted its votes.
+	// The parted flag is true during this gap. The started field is then the start of the old lease, and the ended
+	// field is when the last token arrived before the node left.
 	parted          bool
 	started, ended  time.Duration
-	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// These fields describe the most recently installed ring after the node has left it. They are needed because that
-	// ring's quorum view may still be delivered. In order, they record whether the node has left the ring, whether it
-	// was the only member, and when its lease on the ring began.
+	alone, wasAlone bool // whether this node is alone in its ring, and whether it was alone in the old ring
+	// A ring's quorum result can arrive after the node has already left that ring. These fields save what is needed
+	// to compute the lease in that case. The gone flag means that the node has left its latest ring. The lateAlone
+	// flag means that it was the only member. The late field is the start time of its lease in that ring.
 	gone, lateAlone bool
 	late            time.Duration
-	// The act field is the earliest time at which the node may act on its quorum. Until then, a
-	// member that has dropped out of the ring may still hold a valid lease.
+	// The act field is the time until which this node must wait before it uses a new ring's quorum. Before that time,
+	// a disconnected member may still have a valid lease and consider itself quorate.
 	act time.Duration
 }
 
@@ -45,11 +46,12 @@ const driftDivisor = 64
 // ring may still consider themselves quorate, as in this example:
 //
 //  1. Nodes 1 and 3 are quorate, and node 2 is partitioned from them.
-//  2. Node 3 restarts and joins node 2. Neither of them has lost a member.
-//  3. Node 1 has not noticed yet.
+//  2. Node 3 restarts and forms a majority with node 2. Neither node has seen a member
+//     leave, so neither knows of a lease to wait for.
+//  3. Node 1 has not noticed the restart yet, and still considers itself quorate.
 //
-// A starting node therefore waits for a full lease length before it acts on its quorum, as it does after losing a
-// member.
+// To let the leases of its former peers expire, a starting node waits for one full lease length before it uses its
+// quorum. This is the same wait as after the loss of a member.
 func NewLease(length, now time.Duration) Lease {
 	l := Lease{length: length, alone: true}
 	l.act = l.allExpiredBy(now)
@@ -73,9 +75,9 @@ func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 // The Part method records that the node has left its ring to form a new one. Later tokens belong to
 // the next ring.
 //
-// If members are lost, this node must wait for their leases to expire. The wait starts when this node last received
-// the token of the ring that it is leaving. It applies even if this node never received that ring's quorum view,
-// because other members may have received the view and may still rely on it.
+// The method also saves the arrival time of the old ring's last token. If the next ring lacks some members, that time
+// determines when their leases expire. The time is saved even if this node never saw the old ring become quorate,
+// because other members may have seen it.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -89,15 +91,14 @@ func (l *Lease) Part() {
 	l.before, l.last = 0, 0
 }
 
-// Install records that a new ring has been installed. It returns the earliest time at which the
-// node may act on that ring's quorum. Until then, nodes that dropped out may still consider
-// themselves quorate. That includes nodes that dropped out in an earlier ring change, such as node
-// 1 in this example:
+// Install records that a new ring has been installed. It returns the time until which the node must wait before it
+// uses that ring's quorum, so that the leases of disconnected nodes can expire. Even a ring that has lost no members
+// may have to wait, as in this example:
 //
-//  1. Nodes 2 and 3 lose contact with node 1 and with each other. Each is alone and
-//     inquorate.
-//  2. Nodes 2 and 3 merge. Neither loses a member in this change.
-//  3. Node 1 has not noticed yet.
+//  1. All three nodes of a cluster lose contact. Nodes 2 and 3 each form a ring alone.
+//  2. Nodes 2 and 3 reconnect and form a majority. This ring change only adds members.
+//  3. Node 1 has not noticed the split yet and still considers itself quorate, so nodes
+//     2 and 3 must wait for its lease to expire.
 func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Duration) {
 	l.Part()
 	l.gone, l.alone = false, alone
@@ -113,9 +114,10 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// The View method records that the node now uses the quorum view of the most recently installed
-// ring. That ring may already have ended, because a ring's last messages are delivered while the
-// next ring forms. In that case, tokens of the next ring do not renew the lease on this view.
+// The View method records that the latest installed ring has finished counting its votes, so the lease now covers
+// that ring's quorum. The count can finish after the ring has broken, because a ring's last messages are delivered
+// while the next ring forms. The lease is then measured from the broken ring's tokens, and the next ring's tokens do
+// not renew it.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone
@@ -128,15 +130,15 @@ func (l *Lease) View() {
 // may call [Lease.Extend]. By then, every other member has installed that ring too.
 const SettledTokens = 2
 
-// Extend renews the lease while a new ring is synchronizing. During that time, the node still uses the previous
-// ring's quorum view, and the new ring's tokens do not renew the lease on that view by themselves. Synchronization
-// waits until the leases of lost members have expired, so without this method the survivors' leases would expire too.
+// Extend lets the surviving nodes keep quorum after a member has failed. Their new ring postpones its vote count
+// until the failed member's lease has expired. Meanwhile they rely on their own leases from the old ring, which would
+// expire at about the same time. Extend prevents that by renewing the old lease with the new ring's tokens.
 //
-// The caller must first check that the members that stayed connected to this node have enough votes for quorum (see
-// [Core.KeepsQuorum]). This makes the extension safe. Another partition can then become quorate only if one of those
-// members moves to it, and that member first waits for a full lease length after its last token on this ring.
+// Extending the lease is safe only if the surviving members have enough votes for quorum, so the caller must check
+// [Core.KeepsQuorum] first. A rival partition then cannot reach quorum unless one of the survivors joins it. That
+// survivor would first wait for the leases of this ring to expire, including the extended one.
 //
-// An expired lease is not extended, because another partition may already have acted on its own quorum.
+// Extend does nothing once the lease has expired, because another partition may have taken over by then.
 func (l *Lease) Extend(now time.Duration) {
 	if l.parted && !l.gone && l.Valid(now) {
 		l.started = max(l.started, l.before)

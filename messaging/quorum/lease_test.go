@@ -20,9 +20,9 @@ func (n *leaseNode) clock(at time.Duration) time.Duration { return time.Duration
 
 func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration(float64(at) / n.rate) }
 
-// A token circulates at varying speed. Some nodes are then partitioned from the rest
-// and may keep passing the token among themselves. By the time all remaining nodes may
-// act, every partitioned node's lease must have expired.
+// After a network split, the quorum leases of the disconnected nodes must expire before the surviving nodes have all
+// finished waiting for them. The test varies the speed of the token, and lets the disconnected nodes pass it among
+// themselves for a while.
 func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
@@ -153,8 +153,8 @@ func TestRingChangesDoNotShortenWaitForLeaseExpiry(t *testing.T) {
 	}
 }
 
-// A ring's quorum view can be delivered late, when the token of the next ring is already circulating. The lease on
-// that view must be measured from the old ring's tokens, and the next ring's tokens must not renew it.
+// Ring A may finish counting its votes only after the token of its successor, ring B, has begun to circulate. The
+// lease on ring A's quorum must still be measured from ring A's tokens. Ring B's tokens must not renew it.
 func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
@@ -180,9 +180,8 @@ func TestNextRingDoesNotRenewLeaseOnLateQuorumView(t *testing.T) {
 	}
 }
 
-// A ring loses a member before this node has received the ring's quorum view. The lost member may
-// have received the view and obtained a lease on it. This node must wait for that lease to expire,
-// although it never saw the view.
+// A node must wait for a lost member's quorum lease to expire, even if their ring broke before the node had counted
+// the votes. The lost member may have finished its own count, and may consider itself quorate.
 func TestNodeWaitsForLeaseExpiryEvenIfItMissedQuorumView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
@@ -220,7 +219,7 @@ func TestLeaseNeverExpiresWhenAloneOrDisabled(t *testing.T) {
 	}
 }
 
-func TestNewRingExtendsOnlyUnexpiredLease(t *testing.T) {
+func TestLeaseCanBeExtendedOnlyBeforeItExpires(t *testing.T) {
 	for installed, want := range map[time.Duration]bool{500 * time.Millisecond: true, 1100 * time.Millisecond: false} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)

@@ -11,16 +11,17 @@ type Memory struct {
 	// The Rule field is the latest rule that this node knows to be in effect. The Next field is a
 	// rule that has been proposed to replace it, and that may already be in effect on other nodes.
 	Rule, Next Rule
-	// The Informed flag is set once a quorum rule has taken effect on the node since its daemon started. While the
-	// flag is clear, the node may have confirmed a rule in an earlier run and forgotten it when it restarted.
+	// The Informed flag is true if the node's knowledge of the quorum rules can be trusted. It is false after a
+	// restart, because the node has forgotten any rule that it confirmed earlier. It becomes true when the node next
+	// confirms a rule and sees that rule take effect.
 	Informed bool
 	// Target is the value to which the expected votes are being lowered, or 0 if they are not being
 	// lowered.
 	Target uint32
 	// The Full field is the total number of votes in the cluster, including those of absent nodes.
 	Full uint32
-	// Mixed is true if the node's last quorate membership included a node that runs an older
-	// Quorate release without rules.
+	// The Mixed flag marks a rolling upgrade. It is true if, when this node last had quorum, some member ran a
+	// Quorate release that predates [Rule].
 	Mixed bool
 }
 
@@ -36,9 +37,8 @@ func (in Info) isInformed() bool {
 // adoptLatestView copies the expected votes and the wait_for_all state from the member that was
 // quorate most recently. All members reach the same result.
 //
-// Other members that claim to be quorate are ignored, because their claims may be stale. For
-// example, a node that was paused still considers itself quorate after the other nodes have formed
-// a ring without it.
+// A member's own claim to be quorate is not enough, because the claim may be stale. For example, a node that was
+// paused still considers itself quorate after the other nodes have formed a ring without it.
 func (c *Core) adoptLatestView(latest Info) {
 	waits, expected := true, latest.Expected
 	c.target = 0
@@ -81,9 +81,9 @@ func (c *Core) latestQuorateInfo() (out Info) {
 	return out
 }
 
-// adoptLatestRules searches the members' Info for the newest rule in effect and the newest proposed
-// rule, and makes them this node's own. The argument is the Info of the member that was quorate
-// most recently.
+// adoptLatestRules brings this node's quorum rules up to date after a membership change. Each member has announced
+// its current rule and any pending proposal, and this node takes the newest of each. The argument is the announcement
+// of the member that had quorum most recently.
 func (c *Core) adoptLatestRules(latest Info) {
 	c.round, c.olderTie = round{}, 0
 	if !c.usesRules() {
@@ -110,8 +110,8 @@ func (c *Core) adoptLatestRules(latest Info) {
 	}
 }
 
-// ruleOfOlderRelease converts the Info of a node that runs an older release into the equivalent
-// Rule. Such nodes do not send rules themselves.
+// ruleOfOlderRelease builds a [Rule] from the expected votes and tie breaker that a node has announced. It is needed
+// for nodes whose Quorate release is too old to send a Rule.
 func (c *Core) ruleOfOlderRelease(in Info) Rule {
 	r := Rule{ID: RuleID{Ring: in.Epoch}, Expected: in.Expected, Tie: in.Tie}
 	if in.Base == 0 {

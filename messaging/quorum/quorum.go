@@ -16,8 +16,8 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// This field holds the expected votes that the next membership starts with. The expected votes
-	// of the current membership are stored in Core.nodes.
+	// The expected field is the number of expected votes that this node will announce at the next membership change.
+	// The number that is in use now is stored in Core.nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever
@@ -40,12 +40,12 @@ type Core struct {
 	target     uint32
 	mixed      bool
 
-	// olderTie is needed during a rolling upgrade. Nodes of older Quorate releases choose their tie breaker without a
-	// [Rule], and this field holds the node that they chose in the latest quorate membership known to any member. It
-	// is 0 if that membership had no older nodes, and is reset to 0 once the current membership is quorate.
+	// olderTie is the tie breaker that was chosen by nodes that have not been upgraded yet. It is tracked separately
+	// because older Quorate releases do not record their choice in a [Rule]. The value comes from the most recent
+	// quorate ring, and is 0 if all nodes of that ring were upgraded. It is cleared once the current ring has quorum.
 	olderTie messaging.NodeID
 
-	accepted bool // the rules, or an administrator, allow this membership to be quorate
+	accepted bool // this partition satisfies the quorum rules, or an administrator has overridden them
 	round    round
 }
 
@@ -153,14 +153,17 @@ func (c *Core) countNewMembership() []Action {
 	latest := c.latestQuorateInfo()
 	c.adoptLatestView(latest)
 	c.adoptLatestRules(latest)
-	// If the expected votes can shrink, a restarted member may have forgotten that it agreed to lower them in another
-	// partition. Counting its votes could then make both partitions quorate, so ignore the votes of restarted
-	// members. Do so only with wait_for_all. Without that option, the cluster must become quorate as soon as a
-	// majority of its nodes have started.
+	// With last_man_standing or allow_downscale, ignore the votes of members that have just restarted. Before its
+	// restart, such a member may have helped another partition to lower the expected votes. That partition can stay
+	// quorate without the member, so counting the member here could create a second quorum.
+	//
+	// This precaution applies only with wait_for_all. Without that option, a majority of freshly started nodes must
+	// be able to reach quorum.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
-	// With wait_for_all, a node that loses quorum must wait for all nodes again. Do not start that wait if this node
-	// lacks only the quorum device's vote, and other members already have that vote and are quorate.
+	// With wait_for_all, a node that loses quorum must wait for all nodes again. Make an exception if the quorum
+	// device has already made other members of this ring quorate. This node then only has to wait for the device's
+	// vote to reach it too.
 	c.wfa = c.cfg.WaitForAll && !c.quorate && (c.wfa || !c.accepted || c.orderedTotal() < c.quorum)
 	if c.quorate {
 		c.base = latest.Base
@@ -193,9 +196,10 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
 	if in.Memory != nil && c.usesRules() && !c.rule.exists() {
-		// Adopt the sender's quorum rule. A member that applies a reload late creates a rule that the others do not
-		// have. Only one member may propose a replacement for that rule (see proposeIfNeeded), and it has to know the
-		// rule first.
+		// The sender has a quorum rule and this node has none, so copy the rule. This happens when the sender reloads
+		// its configuration later than the others, and saves its old votes as a rule. The outdated rule must then be
+		// replaced. Only the member with the lowest ID can propose that (see proposeIfNeeded), so it needs to learn
+		// of the rule.
 		c.rule = in.Memory.Rule
 	}
 	if c.settling && c.shouldRestoreExpected() {
@@ -205,9 +209,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(nil)
 }
 
-// shouldRestoreExpected reports whether the expected votes should drop back to the configured
-// value. They rise above that value when an administrator gives a node extra votes at run time, and
-// should drop back once a reload has removed the extra votes.
+// shouldRestoreExpected reports whether to reset the expected votes to the configured value after a reload. An
+// administrator may have given a node extra votes at run time, which also raised the expected votes. Once the reload
+// has removed the extra votes, the higher value is no longer needed.
 func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -273,11 +277,9 @@ func (c *Core) setDevice(f Flags) []Action {
 	gained := f&^c.device&FlagDeviceCast != 0
 	c.device = f
 	if c.between && gained {
-		// The device's vote is for the next ring, so it must not be added to the votes of
-		// the previous membership. For example, node 2 is alone and then merges with the
-		// quorate nodes 1, 3 and 4. The device votes for the ring of all four. If that
-		// vote counted at once, node 2 would be quorate on its own until the other nodes
-		// had announced their state.
+		// Do not recalculate quorum yet. The device has voted for the new ring, but the member list still describes
+		// the old ring. For example, an isolated node rejoins the cluster, and the device votes for the merged ring.
+		// Counting that vote now could make the node's old one-node ring appear quorate.
 		return []Action{&Tell{}}
 	}
 	return c.recalculate([]Action{&Tell{}})

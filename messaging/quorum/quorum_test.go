@@ -423,7 +423,7 @@ func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging
 
 // Node 2 was alone and has just joined a larger ring, whose other members have not announced their
 // votes yet. The quorum device's vote for the new ring must not make node 2 quorate on its own.
-func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
+func TestDeviceVoteForNewRingDoesNotMakeOldRingQuorate(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)
@@ -451,9 +451,9 @@ func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	}
 }
 
-// During a ring change, the arbitration server grants its vote to a node and withdraws it again.
-// The node has not announced its votes yet, for example because it is waiting for a lease to
-// expire. Its announcement must not include the withdrawn vote.
+// If the quorum device grants its vote and withdraws it again during a ring change, the node must not announce that
+// vote to the new ring. This can happen when the announcement is delayed, for example until another node's lease has
+// expired.
 func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

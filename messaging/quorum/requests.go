@@ -42,10 +42,9 @@ func (c *Core) SetExpected(v uint32) []Action {
 	return c.setExpected(nil, v)
 }
 
-// setExpected applies the expected votes that an administrator has chosen. If the new value is
-// lower than the old one, or equals the votes present, the request counts as the administrator's
-// confirmation that the absent nodes are down. The current membership then no longer has to satisfy
-// the quorum rules (see [Rule]).
+// setExpected applies the expected votes that an administrator has chosen. By lowering the value, or setting it to
+// the number of votes present, the administrator asserts that the absent nodes are down. In that case, this partition
+// is exempt from the usual check against a second quorate partition (see [Rule]).
 func (c *Core) setExpected(out []Action, v uint32) []Action {
 	before := c.nodes[c.cfg.Self].info.Expected
 	c.cfg.ExpectedVotes, c.barrier, c.target = v, v, 0
@@ -57,7 +56,7 @@ func (c *Core) setExpected(out []Action, v uint32) []Action {
 	c.accepted = c.accepted || v < before || v <= present
 	out = c.recalculate(out)
 	if c.quorate && v < before && c.usesRules() && !c.rule.exists() {
-		c.rule = Rule{Expected: before} // later memberships use the old value until the change is confirmed
+		c.rule = Rule{Expected: before} // if the ring breaks before all members confirm, the old value applies
 	}
 	return c.proposeIfNeeded(out)
 }
@@ -96,7 +95,7 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 	if votes > 1 {
 		c.cfg.LastManStanding = false
 	}
-	c.accepted = true // the administrator may be making this partition quorate
+	c.accepted = true // an administrator's request overrides the quorum rules
 	return c.recalculate(nil)
 }
 
@@ -104,9 +103,8 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 // votes, the quorum device and two_node. A change of two_node also changes the wait_for_all setting
 // that two_node implies. All members must call Reconfigure at the same point in the message order.
 //
-// Reconfigure also removes any extra votes that an administrator gave to nodes at run time. If
-// those votes raised the expected votes, the expected votes drop back once the members have
-// announced their configured votes.
+// Reconfigure also resets each node's votes to the configured value, which undoes any [Core.SetVotes] call. If such a
+// call raised the expected votes, they are reset too, once the members have announced their new votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {
@@ -123,12 +121,12 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 		c.cfg.Device = cfg.Device
 		c.device = initialDeviceFlags(cfg.Device)
 	}
-	// Disable last_man_standing if the new configuration disables it, as happens when a node gets more than one vote.
-	// Keeping the option would be unsafe, because it relies on wait_for_all. The new configuration no longer implies
-	// wait_for_all, so a restarted node would not wait for the others.
+	// A reload can turn last_man_standing off, for example by giving a node two votes. Apply that change at once. The
+	// option is safe only with the wait_for_all setting that it implies, and a node that restarts with the new
+	// configuration would no longer have that setting.
 	c.cfg.LastManStanding = c.cfg.LastManStanding && cfg.LastManStanding
-	// Enable auto_tie_breaker if the new configuration allows it. Normalize may have disabled the
-	// option earlier, because the number of votes was odd.
+	// A reload can turn auto_tie_breaker on. For example, [Config.Normalize] may have disabled the option because the
+	// total number of votes was odd, and a new node now makes the total even.
 	c.cfg.AutoTieBreaker = c.cfg.AutoTieBreaker || cfg.AutoTieBreaker
 	c.full = cfg.ExpectedVotes
 	c.accepted = c.accepted || !c.usesRules()
@@ -144,14 +142,13 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	return c.recalculate(out)
 }
 
-// applyNodeVotes sets the votes of all nodes from a new nodelist. It sets them all at once, because
-// a mixture of old and new votes could add up to more than the expected votes, and would then raise
-// the expected votes.
+// applyNodeVotes sets the votes of all nodes from a new nodelist, in one step. Updating one node at a time could
+// raise the expected votes by accident. For example, a vote that moves from node 1 to node 2 could briefly be counted
+// on both nodes.
 //
-// Some members may miss the reload and keep the old votes, so the method stores the old votes in a [Rule]. Until all
-// members have confirmed the new votes, any later membership must have quorum under both the old and the new votes.
-// An inquorate partition also cannot become quorate through the new votes alone, because another partition may have
-// quorum under the old ones.
+// A node that misses the reload keeps counting with the old votes, which could lead to two quorate partitions. To
+// prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, a new ring
+// needs quorum under both the old and the new votes. So does the current ring, if it had no quorum before the reload.
 func (c *Core) applyNodeVotes(cfg Config) {
 	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)

@@ -16,17 +16,18 @@ import (
 // members. Instead, one member of a quorate partition proposes the new rule. Every member records the proposal and
 // confirms it. A node puts the new rule into effect once it has seen all confirmations.
 //
-// This is safe because any two partitions that satisfy the old rule have a node in common. Any later partition that
-// satisfies the old rule therefore includes a node that recorded the new rule, and has to satisfy the new rule too.
+// Nodes that missed a rule change cannot form a second quorum under the old rule. The partition that made the change
+// had quorum under that rule, and any two quorums overlap. A second quorum would therefore include a node that
+// recorded the new rule, and that node makes its partition obey the new rule too.
 type round struct {
 	step        uint32             // how many proposals this node has made
 	proposing   bool               // this node's last proposal has not taken effect yet
-	unconfirmed []messaging.NodeID // members that have not confirmed the delivered proposal
+	unconfirmed []messaging.NodeID // members that have yet to confirm the proposed rule
 	uninformed  bool               // some member may have forgotten a rule in a restart (see Memory.Informed)
 }
 
-// The participants method returns the members that must confirm a proposed rule. It omits members
-// that run an older Quorate release without rules, because they never send confirmations.
+// The participants method returns the members that must confirm a proposed quorum rule. It omits members whose
+// Quorate release is too old to send confirmations.
 func (c *Core) participants() []messaging.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.members), func(id messaging.NodeID) bool { return c.nodes[id].info.Memory == nil })
 }
@@ -40,8 +41,9 @@ func (c *Core) proposeIfNeeded(out []Action) []Action {
 	if p := c.participants(); len(p) == 0 || p[0] != c.cfg.Self {
 		return out
 	}
-	// Finish an interrupted proposal before making a new one, as in Paxos. The interrupted proposal
-	// may be in effect on absent nodes, and each node remembers only one proposal.
+	// If a ring change interrupted an earlier proposal, propose the same rule again first, as in Paxos. That rule
+	// must not be forgotten, because absent nodes may already be using it. A different proposal would overwrite it,
+	// since each node stores only one.
 	r := c.next
 	if !r.exists() {
 		r = c.wantedRule()
@@ -70,9 +72,9 @@ func (c *Core) wantedRule() Rule {
 	return r
 }
 
-// wantedVoters returns the nodes that may vote under a new rule, with their votes. The present
-// members are always included. Absent nodes are included only if the total stays within the given
-// expected votes.
+// wantedVoters returns the Voters map for a new quorum rule: the nodes whose votes count, and how many votes each
+// has. The map always covers the current members. It covers absent nodes only if adding their votes would not exceed
+// the expected votes.
 func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	present, _ := c.nodeVotes()
 	listed, previous := c.withMemberVotes(c.cfg.NodeVotes), c.withMemberVotes(c.rule.Voters)
@@ -80,14 +82,14 @@ func (c *Core) wantedVoters(expected uint32) map[messaging.NodeID]uint32 {
 	case len(c.cfg.NodeVotes) > 0 && sumOf(listed) <= uint64(expected):
 		return listed
 	case expected < c.rule.Expected || present >= expected:
-		// When the expected votes are lowered, only the present nodes may vote. For example, nodes
-		// 1, 2 and 3 of a four-node cluster lower the expected votes to three. Node 3 then leaves
-		// and joins node 4. If node 4 could still vote, each side would have two of three votes.
+		// When the expected votes are lowered, the absent nodes must lose their votes. For example, nodes 1, 2 and 3
+		// lower the expected votes from four to three while node 4 is absent. The cluster then splits into {1, 2} and
+		// {3, 4}. If node 4's vote counted, both halves would have two of three votes and be quorate.
 		return c.withMemberVotes(nil)
 	case len(c.rule.Voters) == 0:
 		return nil
 	case len(c.cfg.NodeVotes) == 0 && expected > c.rule.Expected && expected >= c.highestFullVotes():
-		return nil // there is no nodelist to name the added nodes, so let all nodes vote
+		return nil // the cluster has grown, and without a nodelist the new nodes are unknown, so let any node vote
 	case sumOf(previous) <= uint64(expected):
 		return previous
 	}
@@ -149,9 +151,9 @@ func (c *Core) Confirmed(from messaging.NodeID, id RuleID) []Action {
 	return c.recalculate(nil)
 }
 
-// The Left method records that nodes have announced a clean shutdown. With allow_downscale, their
-// votes will be subtracted from the expected votes if this node is quorate. The subtraction is
-// delayed until the next membership, which must first be quorate with the old expected votes.
+// The Left method implements allow_downscale for nodes that have shut down cleanly. If this partition is quorate, the
+// method schedules their votes to be subtracted from the expected votes. The subtraction happens only after the
+// remaining nodes have formed a ring that is quorate under the old expected votes.
 func (c *Core) Left(ids []messaging.NodeID) []Action {
 	if !c.cfg.AllowDownscale || !c.quorate {
 		return nil

@@ -177,9 +177,9 @@ func TestNoSplitBrainIfNodeMissesChangeOfExpectedVotes(t *testing.T) {
 	}
 }
 
-// Node 1 is the tie breaker. Its partition wins a tie against nodes 3 and 5 and lowers the expected
-// votes. Node 1 then restarts and joins nodes 3 and 5. It must not act as the tie breaker there,
-// because its former partition is still quorate.
+// A tie breaker must not give quorum to a second partition after it restarts. Here, node 1 breaks a tie in favor of
+// its own partition, which then lowers the expected votes and no longer needs node 1. Node 1 restarts and joins the
+// losing side, nodes 3 and 5. That side must stay inquorate.
 func TestRestartedNodeCannotBreakTie(t *testing.T) {
 	b, all := newTestCluster(), nodeIDs{1, 2, 3, 4, 5, 6}
 	cfg := Config{Votes: 1, ExpectedVotes: 6, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}
@@ -213,9 +213,8 @@ func TestAdministratorCanMakeRestartedNodesQuorate(t *testing.T) {
 	}
 }
 
-// Node 1 runs an older release, so it sends no Memory and confirms no rules. It lowered the
-// expected votes to one while node 2 was being upgraded. Node 2 must accept that change when it
-// returns.
+// While node 2 is down for an upgrade, node 1 lowers the expected votes to one. Node 2 must accept that change when
+// it returns, even though node 1 runs an older release that does not record the change in a quorum [Rule].
 func TestUpgradedNodeAcceptsExpectedVotesLoweredByOlderRelease(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, Config{Votes: 1, ExpectedVotes: 4, LastManStanding: true, WaitForAll: true, AutoTieBreaker: true}, 2)

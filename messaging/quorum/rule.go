@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Rule determines which partitions may be quorate. Two disjoint partitions never satisfy the same
-// rule. Rules are needed if the tie breaker or the expected votes can change at run time. A node
-// that was absent during such a change would otherwise count votes differently from the other
-// nodes.
+// A Rule is an agreed way to count votes: it fixes the expected votes, the tie breaker and the nodes that may vote.
+// Under any one rule, at most one partition can have quorum.
+//
+// Rules are needed because options such as last_man_standing and auto_tie_breaker change the terms of quorum at run
+// time. Without an agreed rule, a node that missed such a change would count votes differently from the other nodes.
 //
 // The zero value means that there is no rule. A rule is never modified after it has been proposed.
 type Rule struct {
@@ -53,25 +54,25 @@ func newerRule(a, b Rule) Rule {
 	return a
 }
 
-// usesRules reports whether this configuration uses quorum rules (see [Rule]). A configuration with
-// a quorum device or two_node does not. Those options are meant to let a partition without a
-// majority of the nodes be quorate, which a rule would prevent.
+// usesRules reports whether partitions must satisfy a [Rule] to be quorate. Rules are not used with a quorum device
+// or two_node. A rule demands a majority of the nodes' votes, and the purpose of those options is to allow quorum
+// without one.
 func (c *Core) usesRules() bool { return !c.cfg.Off && !c.cfg.TwoNode && c.cfg.Device.Name == "" }
 
 // canShrink reports whether an option lowers the expected votes automatically.
 func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDownscale }
 
-// needsRule reports whether a configured option changes the tie breaker or the expected votes at
-// run time. Without such an option, no [Rule] exists until an administrator lowers the expected
-// votes or a reload changes the votes of a node.
+// needsRule reports whether the cluster needs a [Rule] from the start, because auto_tie_breaker, last_man_standing or
+// allow_downscale is enabled. Other clusters create their first rule only when an administrator lowers the expected
+// votes or a reload changes a node's votes.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
-// isAccepted reports whether the quorum rules allow this membership to be quorate. The membership
-// must satisfy the rule in effect. It must also satisfy any unfinished proposal, because that
-// proposal may be in effect on other nodes.
+// isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
+// proposed, the partition needs enough votes under both rules, because other nodes may already have switched to the
+// new one.
 //
-// A node that has restarted may have forgotten a rule that it confirmed. If informedOnly is
-// set, the votes of such nodes are ignored.
+// If informedOnly is true, the votes of freshly restarted nodes are ignored, because those nodes may have agreed to a
+// newer rule and then forgotten it.
 func (c *Core) isAccepted(informedOnly bool) bool {
 	if !c.usesRules() || c.hasAllVotes() {
 		return true
@@ -85,8 +86,9 @@ func (c *Core) isAccepted(informedOnly bool) bool {
 // The satisfies method reports whether the current members have enough votes under a quorum rule. They need either a
 // majority of the rule's expected votes, or exactly half of them plus the tie breaker node.
 //
-// Restarted nodes are treated with caution, because they may have forgotten a rule (see Memory.Informed). Their votes
-// cannot help to win a tie. If informedOnly is true, their votes do not count toward a majority either.
+// A freshly restarted node may have agreed to a newer rule and then forgotten it (see Memory.Informed). Its votes are
+// therefore always ignored in an even split. If informedOnly is true, they are also ignored when checking for a
+// majority.
 func (c *Core) satisfies(r Rule, informedOnly bool) bool {
 	if !r.exists() {
 		return true
@@ -137,12 +139,12 @@ func (c *Core) fullVotes() uint32 {
 	return c.full
 }
 
-// hasTieBreaker reports whether a rule's tie breaker node is in this partition. A tie breaker that
-// has restarted is ignored, because it may have made the other half of the cluster quorate before
-// the restart.
+// hasTieBreaker reports whether this partition contains the tie breaker node of the given quorum rule. It returns
+// false if that node has just restarted. Before its restart, the node may already have broken the tie in favor of the
+// other half of the cluster.
 //
-// Nodes that run an older Quorate release choose a new tie breaker without proposing a rule. If
-// they have chosen one, that node must be in the partition too.
+// During a rolling upgrade there can be two tie breakers, because nodes with an older Quorate release choose their
+// own (see Core.olderTie). The partition must then contain both.
 func (c *Core) hasTieBreaker(r Rule) bool {
 	if c.olderTie != 0 && !slices.Contains(c.members, c.olderTie) {
 		return false
@@ -156,9 +158,9 @@ func (c *Core) hasTieBreaker(r Rule) bool {
 // when it halves an odd number of votes, so a minority can count as half. Second, each corosync node uses the tie
 // breaker that it remembers, which may be outdated.
 //
-// As an example of an outdated tie breaker, node 1 loses contact with the rest of a four-node cluster, which makes
-// node 2 the tie breaker. Node 4 then moves over to node 1, which still considers itself the tie breaker. Each half
-// now believes that it wins the tie.
+// For example, node 1 is the tie breaker of a four-node corosync cluster and becomes isolated. The other three nodes
+// choose node 2 as their new tie breaker, but node 1 does not know that. If the cluster then splits into {1, 4} and
+// {2, 3}, each half believes that it has the tie breaker.
 func (c *Core) winsTie(total uint32) bool {
 	return c.hasTieBreaker(c.rule) && 2*total == c.nodes[c.cfg.Self].info.Expected
 }

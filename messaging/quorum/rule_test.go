@@ -37,10 +37,11 @@ func TestNodesAddedByReloadCountTowardQuorum(t *testing.T) {
 	}
 }
 
-// Node 4 runs this release, and nodes 1, 2 and 3 run an older one. Node 1, the tie breaker, is
-// partitioned from the others. Nodes 2 and 3 immediately make node 2 the tie breaker. Node 4 then
-// loses contact with nodes 2 and 3 before it can propose the new tie breaker, and joins node 1.
-// Nodes 1 and 4 must not be quorate, because nodes 2 and 3 are.
+// During a rolling upgrade, an upgraded node must respect a tie breaker that the older nodes have chosen.
+//
+// In this test, only node 4 is upgraded. Node 1, the original tie breaker, is isolated, so nodes 2 and 3 choose node
+// 2 instead. Before node 4 can record that choice in a quorum rule, the cluster splits into {1, 4} and {2, 3}. Only
+// {2, 3} may be quorate.
 func TestUpgradedNodeIgnoresOutdatedTieBreaker(t *testing.T) {
 	for name, interrupted := range map[string]bool{"control": false, "fault": true} {
 		t.Run(name, func(t *testing.T) {
@@ -81,9 +82,9 @@ func weighted(self messaging.NodeID, votes ...uint32) Config {
 	return cfg
 }
 
-// A reload moves two votes from node 3 to node 1, and node 3 is partitioned from the others during
-// the change. The test tries each possible moment for that: before the reload, before the proposal,
-// and before each of the three confirmations.
+// A network split during a reload must leave at most one partition quorate. The reload moves two votes from node 3 to
+// node 1. The test isolates node 3 at each stage in turn: before the reload, before the new quorum rule is proposed,
+// and before each of the three nodes confirms the rule.
 func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	const messages = 5
 	for received := range messages + 1 {
@@ -107,8 +108,8 @@ func TestReloadOfVotesNeverLeavesTwoQuorums(t *testing.T) {
 	}
 }
 
-// Node 3 has an outdated configuration, and reloads the one that the other nodes already use.
-// Afterward, its quorum rule must contain the new votes.
+// A node that reloads its configuration later than the other nodes must end up counting votes as they do. Here, node
+// 3 starts with outdated votes in its nodelist. After its reload, its quorum rule must contain the new votes.
 func TestLateReloadReplacesOldVotesInQuorumRule(t *testing.T) {
 	b := newTestCluster()
 	b.start(t, weighted(1, 3, 1, 1), 1)

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node counts no votes for another member whose Info is missing. If its own Info is missing, it
-// must still remember its votes, so that it can announce them next time.
+// A member that fails to announce its votes after a ring change counts as having none. If the local node's own
+// announcement is missing, the node must still remember its votes for the next ring.
 func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
