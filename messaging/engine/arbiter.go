@@ -14,9 +14,9 @@ import (
 
 // An expiringArbiter is an [Arbiter] whose vote is valid for a limited time.
 type expiringArbiter interface {
-	// VoteExpired reports whether the device's vote has expired. It may be called from any
-	// goroutine. The result must be correct immediately after the process resumes from a pause,
-	// even though the Arbiter's own goroutine has not run yet.
+	// VoteExpired reports whether the quorum device's vote has expired. It may be called from any goroutine. It must
+	// not rely on a background goroutine to notice the expiry, because that goroutine may not have run yet when the
+	// process resumes from a pause.
 	VoteExpired() bool
 }
 
@@ -49,11 +49,12 @@ func (e *Engine) runArbiter(ctx context.Context) {
 	e.arbitration.start()
 }
 
-// minStallLimit is the lower bound of stallLimit for a node without a quorum device.
+// minStallLimit is the minimum time that a node waits for a hung disk before it gives up quorum (see stallLimit). It
+// applies only if there is no quorum device.
 const minStallLimit = 10 * time.Second
 
-// stallLimit returns how long this node keeps quorum if it cannot form a ring because the disk write of the ring
-// number hangs.
+// stallLimit returns how long this node waits for a hung disk before it gives up quorum. The node needs the disk to
+// save the ring number before it can form a new ring.
 func (e *Engine) stallLimit() time.Duration {
 	if e.cfg.Device.Arbiter != nil {
 		return e.cfg.Device.Timeout
@@ -61,10 +62,9 @@ func (e *Engine) stallLimit() time.Duration {
 	return max(minStallLimit, e.cfg.Totem.Token+e.cfg.Totem.Consensus)
 }
 
-// withdrawIfStalled handles a node that cannot form a ring because its disk write of the ring
-// number hangs. After stallLimit, the node gives up quorum and stops competing for the quorum
-// device's vote. Otherwise the node would keep the quorum of its last ring, and the device would
-// never give its vote to the ring that the other nodes have formed.
+// withdrawIfStalled makes this node give up quorum and the quorum device's vote if a hung disk has blocked it for
+// stallLimit. A node that cannot save the ring number cannot form a new ring. Without this check, it would keep its
+// old ring's quorum indefinitely, and the other nodes could never get the device's vote.
 func (e *Engine) withdrawIfStalled() {
 	a, now := &e.arbitration, e.cfg.Clock.Now()
 	waitsForDisk := e.ringSave.writing || e.ringSave.durable == 0
@@ -138,10 +138,12 @@ func (e *Engine) expectVoteWithin(limit time.Duration) {
 	a.device = e.cfg.Clock.AfterFunc(limit, func() { e.post(e.onDeviceTimeout) })
 }
 
-// denyPreviousView handles the quorum device's refusal to vote for the given ring. While a new ring is synchronizing,
-// clients still see the previous ring's quorum view. The method marks that view as inquorate if the view relies on
-// the device's vote, either for quorum or to extend its lease (see extendLease). It also does so if the device has
-// refused the new ring, and the new ring cannot be quorate without the vote.
+// denyPreviousView revokes quorum at once if the quorum device refuses a needed vote during a ring change. Without
+// it, clients would keep seeing the old ring's quorum until the new ring had counted its votes.
+//
+// A refusal for any ring revokes quorum if the old ring relies on the device, either for its majority or to extend
+// its lease (see extendLease). A refusal for the new ring also revokes quorum if the new ring needs the device's
+// vote.
 func (e *Engine) denyPreviousView(ring messaging.RingID) {
 	a := &e.arbitration
 	viewDepends := e.votes.DeviceDecides(e.countedSet) || a.decisive.Load() != nil
@@ -159,9 +161,9 @@ func (e *Engine) onDeviceTimeout() {
 	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// trackDecisiveVote records whether quorum currently depends on a device vote that can expire. It
-// does nothing while a new ring is synchronizing, because clients then still see the previous
-// ring's quorum view.
+// trackDecisiveVote records whether this node would lose quorum if the quorum device's vote expired. During a ring
+// change it keeps the previous answer, because clients still see the previous ring's quorum until the new votes are
+// counted.
 func (e *Engine) trackDecisiveVote(r quorum.Result) {
 	if e.countedRing != e.ring {
 		return

@@ -166,8 +166,9 @@ const lmsDevice = "device {\nmodel: net\nnet {\nhost: 192.0.2.100\nalgorithm: lm
 // partitioned from each other, and the server votes for node 1. Node 1 then loses its connection, and the server
 // moves the vote to node 2. If node 1 kept the vote, both nodes would be quorate.
 //
-// Setting wait_for_all does not make it safe for node 1 to keep the vote. That option has no effect on node 2 while
-// node 2 is still waiting for node 1's quorum lease to expire.
+// The test enables wait_for_all to show that this option does not prevent the split brain. The option blocks a node
+// only after the node has lost quorum. With a quorum lease, node 2 postpones its vote count until node 1's lease
+// expires, so it can get the server's vote first.
 func TestNodeDropsVoteAfterLosingArbitrationServer(t *testing.T) {
 	withControl(t, func(t *testing.T, lease bool) {
 		options := "wait_for_all: 1\n"
@@ -318,8 +319,8 @@ func TestQuorumEndsAsSoonAsDeviceVoteExpires(t *testing.T) {
 		if isQuorate(t, l, 1) {
 			t.Error("node 1 is quorate with an expired vote")
 		}
-		// The quorum watch has already reported the expired vote. It must also report when the vote
-		// is renewed.
+		// The watch reported a loss of quorum when the device's vote expired. It must report that quorum is back when
+		// the vote is renewed.
 		time.AfterFunc(time.Second, func() { device.expired.Store(false) })
 		l.Await(1, true, 1)
 	})

@@ -23,14 +23,13 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxMemberBacklog limits the total size of one group member's messages that are waiting for
-	// the ring. A single larger message is accepted, but nothing else can be queued with it. Queued
-	// messages delay later messages, so the limit is small: about what the node can send in a few
-	// token visits.
+	// maxMemberBacklog limits how many bytes one group member may queue for sending. A larger message is accepted
+	// only if the member has nothing else queued. A long queue adds latency, so the limit is only about what the node
+	// can send in a few token visits.
 	maxMemberBacklog = 1 << 20
-	// maxWaiting limits the bytes that all group members together may have waiting for the ring. It
-	// leaves room for two messages of the maximum size. The limit matters while the ring is
-	// synchronizing or has lost the token, because all messages must then wait in the engine.
+	// maxWaiting limits the total size of the unsent messages of all local group members. It leaves room for two
+	// messages of the maximum size. Messages pile up in the engine while the ring is synchronizing or has lost the
+	// token.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
 	// maxJoins limits how many join requests may be waiting for the ring. Leave requests need no
 	// limit of their own, because each one follows a join request.
@@ -306,8 +305,8 @@ func (b *Bus) WatchQuorum(context.Context) (messaging.QuorumWatch, error) {
 	return &watch{e: b.e, stop: make(chan struct{})}, nil
 }
 
-// expiryRecheck is the interval at which a quorum watch checks whether an expired lease or device
-// vote has been renewed. The checks stop when the engine publishes the next quorum view.
+// expiryRecheck is how often a quorum watch polls for the return of quorum after the lease or the quorum device's
+// vote has expired. Polling stops when the engine publishes the next quorum view.
 const expiryRecheck = 100 * time.Millisecond
 
 type watch struct {
@@ -326,10 +325,9 @@ func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 			w.version, w.quorate = version, v.Quorate
 			return v, nil
 		}
-		// Poll while the quorum lease or the quorum device's vote has expired but the engine has not noticed yet.
-		// This watch already reports a loss of quorum in that state. If the lease or vote is renewed before the
-		// engine notices, the engine publishes no new view. Without polling, the watch would then not report that
-		// quorum is back.
+		// A watch can notice an expired lease or device vote before the engine does, and report that quorum is lost.
+		// If a renewal follows quickly, the engine never sees a change, so it never wakes the watch. The watch must
+		// therefore poll to find out that quorum is back.
 		var recheck <-chan time.Time
 		if published, _, _ := w.e.views.get(); published.Quorate && !v.Quorate {
 			recheck = w.e.cfg.Clock.NewTimer(expiryRecheck).C()

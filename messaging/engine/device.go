@@ -34,8 +34,9 @@ type Arbiter interface {
 // A Poll function tells the engine whether the quorum device gives this node its vote in the given ring. The engine
 // applies the decision before the call returns.
 //
-// The engine ignores a vote that is granted for an earlier ring, but it does honor a withdrawal for an earlier ring.
-// If this node is still quorate only because of the withdrawn vote, it loses quorum.
+// The device's answer may refer to a ring that has since been replaced. The engine ignores such a late answer if it
+// grants the vote. A late withdrawal still takes effect: if this node's quorum depends on the old ring's vote, the
+// node loses quorum.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -47,10 +48,9 @@ type ArbiterView struct {
 	Nodes    []messaging.NodeID // all configured nodes
 	// WaitForAll reports whether a starting node waits for all other nodes.
 	WaitForAll bool
-	// Stalled is true if the node cannot use the vote, because it cannot form a ring or the device
-	// has been unregistered. The device must then withdraw from arbitration, so that the other
-	// nodes can get its vote. Once Stalled is true, it stays true at least until the Ring field
-	// changes.
+	// The Stalled field tells the Arbiter to stop competing for the quorum device's vote, so that other nodes can get
+	// the vote. It is set if this node cannot form a ring, or if an administrator has unregistered the device. It
+	// stays set at least until the ring changes.
 	Stalled bool
 }
 
@@ -87,20 +87,21 @@ type arbitration struct {
 	device      clock.Timer  // fires if the device stops polling
 	start       func()       // starts the configured device
 	stop        context.CancelFunc
-	denied      bool // the view is inquorate: the device refused its vote, the node stalled, or its sync message was rejected
+	denied      bool // forces loss of quorum after a refused device vote, a hung disk or a rejected sync message
 	holding     bool // this node's sync message is being delayed
 	lost        bool // a member has dropped out without sending a leave message
 	needsDevice bool // the sync message is waiting for the device
 	after       time.Duration
 	release     clock.Timer
 	syncTimer   clock.Timer
-	// The stayed field lists the nodes that have been in a ring with this node ever since the current quorum view was
-	// calculated. The installed field records the count of accepted tokens at the moment when the latest ring was
-	// installed.
+	// These fields are used by extendLease. The stayed field lists the members that have remained connected to this
+	// node since votes were last counted. The installed field is the value that the token counter had when the latest
+	// ring was installed.
 	stayed    []messaging.NodeID
 	installed uint64
-	// The inRing field is the last time at which this node was in a ring, or at least was not waiting for its disk.
-	// The stalled flag is set once the node has waited for too long; see ArbiterView.Stalled.
+	// These fields detect a hung disk write that keeps this node from forming a ring. The inRing timestamp is
+	// refreshed regularly, except while the node is blocked by such a write. If the timestamp gets too old, the
+	// stalled flag is set; see ArbiterView.Stalled.
 	inRing  time.Duration
 	stalled bool
 	// The unregistered flag is set once an administrator has removed the running device's vote.
@@ -110,10 +111,9 @@ type arbitration struct {
 	decisive atomic.Pointer[expiringArbiter]
 }
 
-// holdSync delays this node's sync message if necessary. Each member sends that message after a
-// membership change, and the votes are not counted until all of the messages have arrived. The
-// method waits for the quorum device if quorum depends on the device's vote. It also waits until
-// the quorum leases of any lost members have expired.
+// holdSync delays a new ring's quorum decision until the leases of any lost members have expired. If quorum depends
+// on the quorum device, it also waits for the device's answer. It works by holding back this node's sync message,
+// because the ring cannot count votes until every member has sent one.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -123,20 +123,20 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 		return !slices.Contains(c.Members, id) || slices.Contains(c.Joined, id)
 	})
 	if e.votes.Hopeless(c.Members) || e.hasAllNodes(c.Members) {
-		a.after = 0 // skip the wait for leases if the ring cannot be quorate or has all nodes
+		a.after = 0 // no risk of two quorums: this ring either has too few votes or contains every node
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// Do not clear a.denied here: a node that was refused the quorum device's vote must stay inquorate while the new
-	// ring synchronizes. Clearing the flag would make an older ring's quorum view valid again, although the device
-	// may have given its vote to another partition since then.
+	// Leave a.denied set, so that a node that has lost the quorum device's vote stays inquorate until the new ring
+	// has counted its votes. If the flag were cleared now, clients would see the old ring's quorum again, although
+	// the device may now be voting for another partition.
 	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
 	a.holding, a.stalled = true, false
 	e.notifyArbiter()
 	if alive {
-		// Extend the device's timeout, because the device does not renew its vote while it decides
-		// about the new ring. With the usual timeout, the device could be declared dead before it
-		// answers. Neither this ring nor the next one would then wait for its vote.
+		// Give the quorum device a longer timeout, because it is silent while it decides whether to vote for the new
+		// ring. With the usual timeout, the engine could declare the device dead, and would then count the votes of
+		// this ring and the next without waiting for it.
 		e.expectVoteWithin(e.cfg.Device.SyncTimeout)
 	}
 	if a.needsDevice {
@@ -213,9 +213,9 @@ func (e *Engine) renewLease() {
 	}
 }
 
-// extendLease keeps the quorum lease from expiring while a new ring is synchronizing. During that time, clients still
-// see the previous ring's quorum view. The lease is extended only if enough members of that ring are still connected
-// to this node to form a quorum.
+// extendLease renews the previous ring's quorum lease, so that clients do not see a loss of quorum while a new ring
+// is still counting its votes. It does so only if the surviving members of the previous ring have enough votes for
+// quorum.
 func (e *Engine) extendLease() {
 	a := &e.arbitration
 	if e.countedRing == e.ring || a.tokens-a.installed < quorum.SettledTokens || !e.votes.KeepsQuorum(a.stayed) {
@@ -257,7 +257,8 @@ func (e *Engine) publishLeaseExpiry() {
 // expired, or if quorum depends on a device vote that has expired. The expiry timers are not
 // enough, because they may not have fired yet after this process has been paused.
 func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
-	voteExpired := e.hasDecisiveVoteExpired() // check before reading the view: publishing a view can reset the result
+	// check first, because a concurrent update of the view can hide the expiry
+	voteExpired := e.hasDecisiveVoteExpired()
 	v, version, changed = e.views.get()
 	if v.Quorate && (voteExpired || e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load()) {
 		v.Quorate = false

@@ -106,9 +106,9 @@ func watchFor(t *testing.T, l *conformance.Lab, id messaging.NodeID, size int, q
 	return &seen
 }
 
-// The node that leads the quorum disk is cut off from the other two nodes. It is about to lose the
-// disk's vote, and must not become quorate with that vote in the meantime. Otherwise it would fence
-// the other two nodes, and they would lose quorum and stop their resources.
+// With a quorum disk, one node is the leader, and its partition gets the disk's vote. If the leader is isolated from
+// the other two nodes, it must not be quorate alone, even briefly before it hands over the vote. Otherwise it would
+// fence the other two nodes, and they would lose quorum and stop their resources.
 func TestIsolatedDiskLeaderDoesNotTakeQuorumFromTheMajority(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 100*time.Millisecond)
@@ -145,9 +145,9 @@ func TestDiskLeaderKeepsQuorumWhenAllOtherNodesFail(t *testing.T) {
 	})
 }
 
-// Nodes 1 and 2 need the disk's vote for quorum. Node 1, the disk's leader, then stops, and node 2
-// takes over as leader. Node 2 must keep quorum throughout, even if the takeover ends more than
-// device.timeout after the vote was last renewed.
+// A node must keep quorum while it takes over as leader of the quorum disk. Here, nodes 1 and 2 depend on the disk's
+// vote, and node 1, the leader, stops. The vote is not renewed during the takeover. Node 2 must stay quorate even if
+// that gap is longer than device.timeout.
 func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 	atEachPhase(t, 5*time.Second, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)
@@ -162,9 +162,9 @@ func TestQuorumSurvivesChangeOfDiskLeader(t *testing.T) {
 	})
 }
 
-// A node that rejoins the ring of the disk's leader must be quorate from its first view of that
-// ring. Otherwise it could become the DC without quorum and stop the resources that run on the
-// leader.
+// After a split, node 1 has the quorum disk's vote and node 2 does not. When node 2 rejoins node 1, it must be
+// quorate immediately. If it were inquorate even briefly, it could become the DC and stop node 1's resources for lack
+// of quorum.
 func TestNodeIsQuorateAsSoonAsItRejoinsDiskLeader(t *testing.T) {
 	atEachPhase(t, disk.DefaultInterval, func(t *testing.T, delay time.Duration) {
 		l := diskLab(t, 400*time.Millisecond)

@@ -17,10 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/heuristics"
 )
 
-// The leader of the quorum disk loses its network, which splits the cluster and makes the leader's
-// heuristics fail. The other node must get the vote. The leader must therefore rerun its heuristics
-// after the split. If it relied on their last periodic result, it would fence the healthy node, and
-// then resign when the heuristics next ran.
+// The node that controls the quorum disk's vote (the leader) must rerun its health checks (heuristics) after a split.
+// Here, the leader's own network has failed, so its checks fail and the other node must get the vote. If the leader
+// trusted its earlier result, it would fence the healthy node, only to give up the vote at its next periodic check.
 func TestQuorumDiskLeaderRerunsHeuristicsAfterSplit(t *testing.T) {
 	withControl(t, func(t *testing.T, fails bool) {
 		broken := filepath.Join(t.TempDir(), "broken")

@@ -203,7 +203,7 @@ func (e *Engine) applyDraft(d *Draft) error {
 		return err
 	}
 	for _, p := range e.peers {
-		p.limit = [maxLinks]int{} // the next tick sets the limits again
+		p.limit = [maxLinks]int{} // clear the packet size limits; the next tick recomputes them
 	}
 	e.updatePeers()
 	e.ringMTU = c.Totem.MTU

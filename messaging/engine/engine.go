@@ -67,8 +67,8 @@ type Engine struct {
 	stepping       bool
 	now            time.Duration // when the engine began to process the current event
 	pendingWakeups []*eventQueue // queues whose readers have not been woken yet
-	fan            []target      // cached recipients of the packets that the current step sends to all nodes
-	fanVital       bool          // the value of Engine.vital when Engine.fan was computed
+	fan            []target      // destinations for packets to all nodes, cached for the current step
+	fanVital       bool          // the destinations in Engine.fan were computed for sending on all links
 	one            []target      // reusable buffer for the paths to one node
 	out            []transport.Datagram
 	arena          []byte // backing memory for the encrypted packets in out

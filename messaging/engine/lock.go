@@ -14,16 +14,15 @@ import (
 // queueLen limits the number of events that are waiting for the engine's lock.
 const queueLen = 4096
 
-// An engineLock is the lock on the engine's state. If the lock is free and no event is
-// waiting, a goroutine that has an event takes the lock and handles the event itself.
-// This avoids waking another goroutine for each packet on an idle ring. Otherwise the
-// event is sent through a channel to the goroutine that called Run. In both cases, events
-// from one source keep their order, and each event is handled completely before the next.
+// An engineLock guards the engine's state. If the engine is idle, the goroutine that produces an event takes the lock
+// and handles the event itself, which saves a goroutine switch per packet. If the engine is busy, the event is queued
+// for the goroutine that runs [Engine.Run]. Either way, events are handled one at a time, and events from the same
+// source stay in order.
 type engineLock struct {
-	free    chan struct{} // holds a value while the lock is free
+	free    chan struct{} // a semaphore: receive to lock, send to unlock
 	waiting atomic.Int64  // number of events that were enqueued and are not fully handled
 	in      chan any
-	failed  chan struct{} // tells Run that an event handled in another goroutine stopped the engine
+	failed  chan struct{} // wakes Engine.Run after a fatal error in another goroutine
 	open    bool          // Run is accepting events; guarded by the engine's lock
 }
 
@@ -83,9 +82,9 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 	}
 }
 
-// serve handles events until ctx is canceled or the engine fails. The caller holds the
-// engine's lock before and after the call, so that it can start and stop the engine
-// without interference.
+// serve handles events until ctx is canceled or the engine fails. It must be called with the engine's lock held. It
+// releases the lock while it waits, and returns with the lock held again, so that no event can interfere with startup
+// or shutdown.
 func (e *Engine) serve(ctx context.Context) {
 	t := &e.lock
 	t.open = true

@@ -7,13 +7,13 @@ package engine
 // restarted.
 type portKeeper interface{ KeepPorts(keep bool) }
 
-// keepPortsIfUseful decides whether this daemon's UDP ports stay open if it crashes. It chooses whichever makes the
-// peers wait longer before they declare this node dead. Peers wait for Link.RefusedSilence if the ports are closed,
-// and for Link.NodeLimit if the ports are open but silent. NodeLimit depends on the token timeout, so the ports are
-// closed if that timeout is short.
+// keepPortsIfUseful decides whether this daemon's UDP ports should stay open after a crash. The goal is to delay the
+// moment at which the peers declare this node dead. Peers give up on a closed port after Link.RefusedSilence, and on
+// an open but silent port after Link.NodeLimit. The ports therefore stay open if NodeLimit is the longer time, which
+// depends on the token timeout.
 //
-// After a crash, the peers must wait for at least Link.RefusedSilence. In a cluster without fencing, this node needs
-// that time to stop its resources.
+// Either way, the peers wait for at least Link.RefusedSilence after this daemon crashes. In a cluster without
+// fencing, this node needs that time to stop its resources before the peers take them over.
 func (e *Engine) keepPortsIfUseful() {
 	e.keepPorts(e.cfg.Link.NodeLimit > e.cfg.Link.RefusedSilence)
 }

@@ -22,9 +22,9 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// Once a queue holds longQueue events, it copies each new message body of up to maxCopiedBody
-// bytes. An uncopied body points into a buffer that holds a whole batch of packets. Without the
-// copies, a slow reader would keep all those buffers in memory.
+// These constants limit the memory that a slow reader can pin. A message body normally points into a large receive
+// buffer, and keeps that whole buffer alive. Once a reader is longQueue events behind, its queue therefore stores
+// copies of new bodies, unless they are larger than maxCopiedBody bytes.
 const (
 	longQueue     = 1024
 	maxCopiedBody = 8 << 10

@@ -59,9 +59,10 @@ func (e *Engine) onSyncAccepted(id messaging.NodeID) {
 	}
 }
 
-// isSyncEvent reports whether an event belongs to the synchronization that follows a ring change. When the engine
-// installs a new ring, it discards any such events that are still queued, because they refer to the old ring. This
-// happens if one input both completes the old ring's synchronization and installs the new ring.
+// isSyncEvent reports whether an event is part of the state exchange (synchronization) that follows a ring change.
+// Such events are valid for one ring only, so the engine drops them from its queue when the next ring is installed.
+// They can still be queued at that point, because a single packet can both finish one ring's synchronization and
+// install the next ring.
 func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

@@ -23,9 +23,9 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is how long a node accepts both the old and the new key and addresses after a reload, whether the
-	// reload succeeded or failed. A node that was partitioned during the reload may end up with a different
-	// configuration than the other nodes. Accepting both lets that node rejoin.
+	// Overlap is the grace period after a reload, during which a node accepts the keys and addresses of both the old
+	// and the new configuration. It lets a node rejoin if it was disconnected during the reload and ended up with the
+	// other configuration. The grace period also follows a failed reload.
 	Overlap = 10 * time.Second
 )
 
@@ -133,7 +133,8 @@ func (e *Engine) readConfigAsync(then func(*Draft, error)) {
 	})
 }
 
-// prepareDraft validates a newly read configuration, and stages it if it is acceptable.
+// prepareDraft validates the configuration that a reload has read. If it is valid, the engine starts to accept its
+// key and addresses, but does not apply it yet.
 func (e *Engine) prepareDraft(d *Draft, err error) reload.Result {
 	if err != nil {
 		return reload.Result{Faults: errorLines(err)}
@@ -178,10 +179,9 @@ func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 // ID.
 const rereadInterval = 5 * time.Second
 
-// onUnknownKey handles a packet that is encrypted with an unknown key. The other nodes may have
-// changed their key while this node was away for longer than [Overlap]. This node therefore rereads
-// its key file, and switches keys if the file contains the packet's key. It does so only while it
-// is alone in its ring.
+// onUnknownKey lets a node catch up with a key change that it missed by being away for longer than [Overlap]. It is
+// called when a packet is encrypted with an unknown key. If this node is alone in its ring, it rereads its key file.
+// If the file now holds the packet's key, the node switches to that key.
 func (e *Engine) onUnknownKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() ||
@@ -267,9 +267,8 @@ func (e *Engine) commitDraft(number uint64) {
 	}
 }
 
-// dropDraft discards the configuration that a failed reload had staged. A node that was partitioned
-// during the reload may have applied that configuration. The engine therefore keeps accepting the
-// configuration's key and addresses for a while.
+// dropDraft discards the new configuration after a reload has failed. The engine still accepts the new key and
+// addresses for a while, because a node that was disconnected during the reload may have switched to them.
 func (e *Engine) dropDraft(reasons []string) {
 	e.reload.draft = nil
 	if len(reasons) > 0 {

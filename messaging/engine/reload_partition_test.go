@@ -42,9 +42,8 @@ func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	})
 }
 
-// A node is partitioned just before it would receive the vote that decides a reload. It
-// returns either quickly, or only after the other nodes have stopped accepting the old
-// key. In both cases it must end up with the new configuration.
+// A node that is disconnected just before a reload commits must apply the new configuration when it returns. The test
+// covers a short absence, and an absence so long that the other nodes no longer accept the old key.
 func TestPartitionedNodeAppliesTheReloadThatItMissed(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })

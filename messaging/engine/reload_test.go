@@ -403,7 +403,7 @@ func TestReloadIsAbortedIfItsInitiatorCrashes(t *testing.T) {
 		if two, three := l.get(2, appliedConfigKey), l.get(3, appliedConfigKey); two+three != "" {
 			t.Errorf("nodes 2 and 3 have changed: %q, %q", two, three)
 		}
-		if err := l.reload(2); err != nil { // reading no longer blocks, and node 1 is down
+		if err := l.reload(2); err != nil { // a second reload must succeed without node 1
 			t.Fatal(err)
 		}
 		if two, three := l.get(2, appliedConfigKey), l.get(3, appliedConfigKey); two != string(f.text()) || three != two {
@@ -513,9 +513,9 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	})
 }
 
-// A reload changes all addresses, and one node misses the last vote, which commits the reload. The other nodes switch
-// to their new addresses while that node still uses its old one. They must still be able to retransmit the vote to
-// it.
+// A reload that changes all addresses must survive the loss of its final message. Node 3 misses that message and
+// stays on its old address, while the other nodes switch to their new ones. They must still be able to retransmit the
+// message to node 3.
 func TestAddressReloadSurvivesDelayedFinalVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
@@ -531,8 +531,8 @@ func TestAddressReloadSurvivesDelayedFinalVote(t *testing.T) {
 		<-time.After(500 * time.Millisecond) // by now, all nodes but node 2 have voted
 		var lost atomic.Int32
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool {
-			// Drop node 2's vote and the following token on their way to node 3, whether
-			// node 2 uses its old or its new address.
+			// Drop the next two packets from node 2 to node 3: node 2's approval of the reload, and the token. Match
+			// both the old and the new addresses.
 			return src.As4()[3] == 2 && dst.As4()[3] == 3 && lost.Add(1) <= 2
 		})
 		close(gate)

@@ -15,12 +15,12 @@ const ringsAhead = 1 << 13
 type ringSave struct {
 	durable uint64 // the highest number that has been persisted
 	writing bool
-	wanted  uint64 // the number to write after the current write
+	wanted  uint64 // the next ring number to save, once the write in progress has finished
 }
 
-// reserveRingNumbers persists a range of ring numbers and then starts the ring.
-// Persisting can take a while on a slow disk, so the engine answers hellos in the
-// meantime. The other nodes therefore see at once that a restarted daemon is alive.
+// reserveRingNumbers reserves a range of ring numbers on disk, and then starts the Totem protocol. It runs in the
+// background, so that the engine can answer handshakes during a slow write. The other nodes therefore see at once
+// that a restarted daemon is alive.
 func (e *Engine) reserveRingNumbers(saved uint64) {
 	defer e.wg.Done()
 	err := e.cfg.Ring.Save(saved + ringsAhead)

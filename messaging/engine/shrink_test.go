@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// useLastManStanding configures last_man_standing in a cluster where node i+1 has the votes at index i.
+// useLastManStanding configures a cluster with last_man_standing. The votes are listed in node order, starting with
+// node 1.
 func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	t.Helper()
 	text := "totem {\nversion: 2\ncluster_name: lab\n}\nquorum {\nprovider: corosync_votequorum\nlast_man_standing: 1\n}\nnodelist {\n"
@@ -36,9 +37,9 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 	c.Quorum = file.Voting(c.Self)
 }
 
-// The engine must ignore last_man_standing unless every node has exactly one vote. With other votes, the
-// configuration parser disables that option, along with the wait_for_all that it implies. If the engine still lowered
-// the expected votes, nothing would stop restarted nodes from forming a second quorate partition.
+// The engine must ignore last_man_standing unless every node has exactly one vote. The option is safe only with
+// wait_for_all, which keeps restarted nodes from forming a second quorate partition. If any node has a different
+// number of votes, the configuration parser no longer turns wait_for_all on.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32

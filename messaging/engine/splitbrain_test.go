@@ -118,9 +118,9 @@ func TestTwoNodeOptionHasNoEffectWithThreeNodes(t *testing.T) {
 	})
 }
 
-// An even split must leave at most one half quorate, even if a node has missed a change of the tie breaker. First,
-// node 1 is cut off, so nodes 2, 3 and 4 make node 2 their tie breaker. One of these three nodes is cut off just
-// before the change completes, and still regards node 1 as the tie breaker. That node then forms a ring with node 1.
+// An even split must leave at most one half quorate, even if the nodes disagree about the tie breaker. The test
+// isolates node 1, so that nodes 2, 3 and 4 start to move the tie breaker from node 1 to node 2. Before node 3 or 4
+// has learned of the move, the test disconnects that node and pairs it with node 1.
 func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	withControl(t, func(t *testing.T, interrupted bool) {
 		var armed atomic.Pointer[conformance.Lab]
@@ -131,9 +131,9 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 				if a.Text != "Members[3]: 2 3 4" {
 					return
 				}
-				// Split the network as soon as the first node has counted the votes. That node is the sender of the
-				// last sync message and has not transmitted the message yet, so the other side of the split never
-				// receives it.
+				// Split the network at the moment when only one node has counted the votes. A node delivers its own
+				// messages before it transmits them, so the last node to announce its votes is the first to finish
+				// counting. The split keeps its announcement from reaching the other side.
 				if l := armed.Swap(nil); l != nil {
 					sides := []side{{2, 3}, {1, 4}}
 					if self == 4 {
@@ -157,9 +157,9 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 	})
 }
 
-// In a five-node cluster, nodes 1, 2 and 3 form a quorate partition. Just before the
-// last_man_standing window ends, node 3 moves to the partition of nodes 4 and 5. Node 3 therefore
-// misses the message that lowers the expected votes. At most one partition may be quorate.
+// At most one partition may be quorate, even if a node does not learn that last_man_standing has lowered the expected
+// votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side lowers the expected votes,
+// node 3 switches sides.
 func TestMissedVoteReductionCausesNoSplitBrain(t *testing.T) {
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
@@ -189,9 +189,9 @@ func testMissedLowering(t *testing.T, option string) {
 	})
 }
 
-// A cluster has allow_downscale and expected_votes: 3, but runs seven nodes. It splits into four
-// and three nodes. One of the three is then shut down cleanly, which must not make the other two
-// quorate.
+// With allow_downscale, a clean shutdown in a minority partition must not make that partition quorate. The cluster
+// has grown from expected_votes: 3 to seven nodes, and splits into groups of four and three. The test then shuts down
+// a node in the smaller group.
 func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
 	withControl(t, func(t *testing.T, clean bool) {
 		l := votingLab(t, 7, "allow_downscale: 1\nexpected_votes: 3\nwait_for_all: 0", nil)

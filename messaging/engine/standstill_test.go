@@ -52,9 +52,9 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 	}
 }
 
-// A node that cannot form a ring must not keep the other nodes from getting the quorum device's vote. In this test,
-// node 1's local disk hangs, and then either node 1 or node 3 restarts. Node 1 now has to store a higher ring number
-// before it can form a ring, but the write blocks. When its disk recovers, node 1 must get the vote again.
+// A node with a hung disk must not keep the other nodes from getting the quorum device's vote. The test hangs node
+// 1's local disk and restarts a node. The restart forces node 1 to save a new ring number, so node 1 is stuck and
+// cannot form a ring. Once its disk recovers, node 1 must get the vote again.
 func TestNodeThatCannotFormRingDoesNotBlockDeviceVote(t *testing.T) {
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {

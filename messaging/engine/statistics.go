@@ -229,9 +229,8 @@ func (c *linkCounters) countersFor(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// recordFailures stores the counts of packets that the kernel refused to send. Packets that were
-// too large are counted as errors of path MTU probes, because all other packets are split to fit
-// the path.
+// recordFailures stores the counts of packets that the kernel refused to send. It attributes all "packet too big"
+// errors to path MTU discovery. Only its probes can be too big, because the engine splits all other packets to fit.
 func (c *linkCounters) recordFailures(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }

@@ -64,10 +64,10 @@ func TestStartingNodeDoesNotSuspendQuorumOfTheOthers(t *testing.T) {
 	})
 }
 
-// In a three-node cluster with wait_for_all, node 1 is alone and has quorum with the quorum device's vote. Node 2
-// starts and joins it, but gets the device's vote only after the ring's votes have been counted. Node 2 must still
-// become quorate, without waiting for node 3.
-func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
+// Despite wait_for_all, a node that joins a quorate partition must not wait for absent nodes. Here, node 3 is down,
+// and node 1 has quorum thanks to the quorum device. Node 2 joins, and is briefly inquorate because the device's vote
+// reaches it late. It must become quorate when the vote arrives.
+func TestJoiningQuoratePartitionBypassesWaitForAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
 		options := "wait_for_all: 1\n" + lmsDevice
@@ -87,10 +87,9 @@ func TestNodeThatJoinsQuorateNodeDoesNotWaitForAll(t *testing.T) {
 	})
 }
 
-// One of four nodes is lost, and the other three are quorate without the quorum device. The device takes several
-// seconds to vote for their new ring, as a real device does when it runs heuristics or elects a new disk leader.
-// Meanwhile a second node leaves, so the last two nodes need the device's vote. They must wait for it instead of
-// losing quorum.
+// Nodes must wait for a slow quorum device instead of losing quorum. A real device can take seconds to vote, for
+// example while it runs heuristics or elects a disk leader. Here, two of four nodes leave, one after the other. The
+// device has not answered the first change when the second change makes its vote necessary.
 func TestNewRingWaitsForSlowQuorumDevice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}, 4: {}}

@@ -31,8 +31,8 @@ type trafficStats struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// These fields hold the totals of consensus timeouts and of send errors at the time when the
-	// current ring was formed.
+	// These fields are a snapshot of two counters, consensus timeouts and send errors, taken when the current ring
+	// was formed.
 	consensus, errors uint64
 	// services counts all delivered messages by kind. ownServices counts only the
 	// messages that this node sent.
@@ -103,9 +103,9 @@ func (e *Engine) warnIfTokenOverdue() {
 	t.warned = silence / every
 }
 
-// These constants limit the consensus timeouts and the send errors since the last ring was formed.
-// If either limit is exceeded, the engine sets the statistic firewall_enabled_or_nic_failure, as
-// corosync does.
+// These constants are the thresholds for corosync's statistic firewall_enabled_or_nic_failure. The engine sets that
+// statistic after more than maxGathers consensus timeouts, or more than maxSendErrors send errors. Both counts
+// restart with each new ring.
 const (
 	maxGathers    = 3
 	maxSendErrors = 30
@@ -154,7 +154,7 @@ const (
 	cpgJoin serviceKind = iota
 	cpgLeave
 	cpgMessage
-	syncMessage // carries the members, votes and configuration version together
+	syncMessage // a node's group members, votes and configuration version, sent after a ring change
 	voteInfo
 	voteChange
 	cfgKill
@@ -190,17 +190,16 @@ var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService describes one of corosync's services, such as cpg, for the statistics in cmap.
-// The messages field is indexed by corosync's message number. Each entry lists the kinds of Quorate
-// messages that are counted under that number.
+// A corosyncService maps Quorate's message counters to the cmap statistics of one corosync service, such as cpg.
+// Corosync numbers the message types of each service, and messages[n] lists the Quorate equivalents of type n.
 type corosyncService struct {
 	id       uint64
 	name     string
 	messages [][]serviceKind
 }
 
-// services lists the services that this daemon provides. A corosync message that has no
-// equivalent here has an empty list of kinds.
+// The services table lists the corosync services that appear in the statistics. An empty entry, {}, stands for a
+// corosync message type that Quorate does not have.
 var services = []corosyncService{
 	{0, "cmap", [][]serviceKind{{syncMessage}}},
 	{1, "cfg", [][]serviceKind{{}, {cfgKill}, {}, {cfgReload}, {}}},

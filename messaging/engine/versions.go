@@ -54,10 +54,9 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// excludeIncompatible handles a peer whose protocol version is too old or too new. It logs the
-// problem and tells the Totem state machine that the peer is down. This matters if a third node is
-// compatible with both this node and the peer. The third node learns that the two cannot
-// communicate, and forms a ring with only one of them.
+// excludeIncompatible logs that a peer's protocol version is too old or too new, and tells the Totem state machine
+// that the peer is down. Totem passes that report on to the other nodes. Without it, a third node that supports both
+// versions would try to bring the two incompatible nodes into one ring.
 func (e *Engine) excludeIncompatible(id messaging.NodeID) {
 	why := e.versionMismatch(id)
 	if why == "" {

@@ -25,9 +25,9 @@ type noRings struct{}
 func (noRings) Load() (uint64, error) { return 0, nil }
 func (noRings) Save(uint64) error     { return nil }
 
-// If a ring ends before its votes are counted, the engine must not publish that ring's ID
-// together with the members of the previous ring. Otherwise two nodes could each report
-// that they are the only member of the same ring.
+// A published quorum view must take its ring ID and its member list from the same ring, even if a ring breaks before
+// its votes are counted. Suppose that two isolated nodes merge. If each published the new ring ID with its old member
+// list, both would claim to be the only member of the same ring.
 func TestQuorumViewRingIDMatchesItsMembers(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {

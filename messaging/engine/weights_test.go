@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// assignVotes sets the votes of node i+1 to the value at index i.
+// assignVotes sets the votes of all nodes. The votes are listed in node order, starting with node 1.
 func assignVotes(c *engine.Config, votes []uint32) {
 	c.Nodes = append([]engine.Node(nil), c.Nodes...)
 	c.Quorum.Votes, c.Quorum.ExpectedVotes = votes[c.Self-1], 0
@@ -116,9 +116,9 @@ func TestInterruptedReloadOfVotesCausesNoSplitBrain(t *testing.T) {
 	})
 }
 
-// Nodes 1 and 3 form a quorate partition. Node 3 then restarts and joins node 2, without knowing
-// yet how many votes node 2 has. Nodes 2 and 3 must not become quorate until node 1's quorum lease
-// has expired.
+// A restarted node must wait for its former partner's quorum lease to expire. Here, nodes 1 and 3 have quorum, and
+// then node 3 restarts and joins node 2 instead. Node 2 has not announced its votes yet. Node 3 must not
+// underestimate them, conclude that the new ring cannot be quorate anyway, and skip the wait.
 func TestLeasePreventsTwoQuorumsWhenVotesAreUnequal(t *testing.T) {
 	withControl(t, func(t *testing.T, unequal bool) {
 		votes := []uint32{1, 1, 1}

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// Nodes 1 and 2 are quorate with the quorum device's vote, and node 2 leaves. The device does not know of node 1's
-// new ring yet, and withdraws the vote from the old ring in order to give it to another partition. Node 1 must lose
-// quorum immediately.
+// A node must lose quorum as soon as the quorum device withdraws a needed vote, even if the withdrawal names the
+// node's previous ring. Here, nodes 1 and 2 depend on the device's vote, and node 2 leaves. Before the device learns
+// of that change, it withdraws its vote from the two-node ring, as it would to give the vote to another partition.
 func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		devices := map[messaging.NodeID]*scriptedArbiter{1: {}, 2: {}, 3: {}}
@@ -37,9 +37,9 @@ func TestQuorumEndsIfVoteIsWithdrawnFromPreviousRing(t *testing.T) {
 	})
 }
 
-// One of two nodes leaves, and the quorum device then withdraws its vote from the old two-node ring. The remaining
-// node must keep quorum, because the old ring did not need the vote and the withdrawal does not apply to the new
-// ring.
+// A node must keep quorum if the quorum device withdraws a vote that was not needed. Here, a two-node ring has quorum
+// even without the device. After node 2 leaves, the device withdraws its vote from that old ring. This says nothing
+// about node 1's new ring, so node 1 must stay quorate.
 func TestQuorumSurvivesWithdrawalOfUnneededDeviceVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, device := scriptedLab(t, "")
