@@ -14,8 +14,8 @@ import (
 )
 
 // Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
-// restarted its messaging daemon, so its attributes are kept for a grace period. They are deleted if
-// the node does not return in time, returns with another controller, or is fenced.
+// restarted some daemons, so its attributes are kept for a grace period. They are deleted if
+// the node does not return in time, returns after a shutdown or a reboot, or is fenced.
 
 // hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were set. Such
 // attributes remain if no DC saw the node reboot and another node's CIB daemon kept the status section.
@@ -29,19 +29,21 @@ func (s *nodeStates) startExpiry(n *peer.Node) {
 	if a.Expiry.Set {
 		return
 	}
-	a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
+	a.Expiry, a.LeftCleanly = nodes.MarkAt(s.Now.Mono+s.Cfg.Grace), s.Record(n).ExpectedDown()
 	s.setExpiryTimer()
 }
 
 // cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes
-// only if it still runs the same controller.
-func (s *nodeStates) cancelExpiry(n *peer.Node, boot string) {
+// if it still runs the same controller, or if that controller has crashed and the node has not rebooted.
+func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 	r := s.Record(n)
 	if !r.Attributes.Expiry.Set {
 		return
 	}
 	r.Attributes.Expiry = nodes.Mark{}
-	if !r.SameController(boot) && s.hasAttributes(n) {
+	sameBoot := req.BootID != "" && req.BootID == s.Seen.Attr(n.UUID(), nodes.BootIDAttr)
+	onlyCrashed := sameBoot && !r.Attributes.LeftCleanly && s.Seen.Attr(n.UUID(), "shutdown") == ""
+	if !r.SameController(req.Boot) && !onlyCrashed && s.hasAttributes(n) {
 		s.eraseAttributes(n, nil)
 	}
 }
@@ -55,8 +57,18 @@ func (s *nodeStates) expireAttributes() {
 			continue
 		}
 		a.Expiry = nodes.Mark{}
-		if !n.Online() && s.hasAttributes(n) {
-			s.eraseAttributes(n, nil)
+		if n.Online() || !s.hasAttributes(n) {
+			continue
+		}
+		// The CIB may refuse the deletion, for example during a merge. It is then repeated only while the node stays
+		// away, because a node that returns with its services still needs its attributes.
+		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
+		if !s.Stale {
+			s.writer.deleteStatus(n.UUID(), view.StatePath(n.UUID(), "transient_attributes"), func(err error) {
+				if err == nil {
+					a.Expiry = nodes.Mark{}
+				}
+			})
 		}
 	}
 	s.setExpiryTimer()

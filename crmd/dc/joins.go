@@ -53,7 +53,7 @@ type lateMember struct {
 
 // joinStates is what [joins] needs from the node states.
 type joinStates interface {
-	cancelExpiry(n *peer.Node, boot string)
+	cancelExpiry(n *peer.Node, req *wire.JoinRequest)
 	cancelRemoval(name string)
 	correctNodeIDs() bool
 	eraseAttributes(n *peer.Node, then func(error))

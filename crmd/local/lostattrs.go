@@ -51,13 +51,32 @@ func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	state := l.NodeState(l.uuid)
 	// Detect the loss by the missing boot ID, because queued writes may already have recreated the node_state
 	// element.
-	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == "" && document.Get(l.Root, "dc-uuid") == ""
-	if sets == nil || !wasLost || l.leaving || l.fenced {
+	wasLost := l.Seen.Attr(l.uuid, cib.AttrBootID) == ""
+	if !isFromBoot(sets, l.Cfg.BootID) || !wasLost || l.leaving || l.fenced {
 		return
 	}
 	update := document.New("node_state", "id", l.uuid, "uname", l.name)
 	update.AddChild(missingAttrs(document.Clone(sets), state))
 	l.ownWrite(statusUpdate(update), nil)
+}
+
+// attrsToReport returns this node's last known transient attributes if its CIB daemon is down, and otherwise nil.
+func (l *Node) attrsToReport() []byte {
+	sets := document.Child(l.NodeState(l.uuid), "transient_attributes")
+	if !l.Stale || !isFromBoot(sets, l.Cfg.BootID) {
+		return nil
+	}
+	return document.Compact(missingAttrs(document.Clone(sets), nil))
+}
+
+// isFromBoot reports whether a transient_attributes element, which may be nil, belongs to the given boot of its node.
+func isFromBoot(sets *etree.Element, boot string) bool {
+	for nv := range document.All(sets, "nvpair") {
+		if document.Get(nv, "name") == cib.AttrBootID {
+			return document.Get(nv, "value") == boot
+		}
+	}
+	return false
 }
 
 // missingAttrs reduces a saved transient_attributes element to the attributes that should be restored, and returns

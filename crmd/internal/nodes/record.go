@@ -71,6 +71,8 @@ type Attributes struct {
 	// Expiry is the time at which the attributes will be deleted unless the node returns. It is set
 	// only while the node is away.
 	Expiry Mark
+	// LeftCleanly is set if the node had stopped its cluster daemons on purpose when Expiry was set.
+	LeftCleanly bool
 	// Stale is set from the time the DC decides to delete the attributes until the CIB confirms the deletion.
 	Stale bool
 }

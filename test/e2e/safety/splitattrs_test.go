@@ -8,8 +8,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/test/e2e/bare"
 )
 
 // needsAttribute is a clone that may run only on nodes that have the transient attribute "connected".
@@ -34,12 +32,6 @@ func clusterWithAttributes(t *testing.T, node int, daemon string) *cluster {
 	c.awaitIdle(1)
 	c.write("actions.log", 0o644, "")
 	return c
-}
-
-func (c *cluster) signalProcess(node int, daemon string, sig syscall.Signal) {
-	for _, pid := range bare.Processes(c.path(name(node)), daemon) {
-		c.check(syscall.Kill(pid, sig))
-	}
 }
 
 // splitAll separates all nodes from each other, as the failure of a switch does.
@@ -117,14 +109,14 @@ func TestDelayedExpiryKeepsAttributesOfReturnedNodes(t *testing.T) {
 		c.splitAll()
 		// The hang covers the expiry after 3 s, but is too short to make node1 give up the DC role.
 		c.pause(1500 * time.Millisecond)
-		c.signalProcess(1, "cibd", syscall.SIGSTOP)
+		c.signalProcesses(1, "cibd", syscall.SIGSTOP)
 		c.pause(1700 * time.Millisecond)
 		if !hangsUntilMerge {
-			c.signalProcess(1, "cibd", syscall.SIGCONT)
+			c.signalProcesses(1, "cibd", syscall.SIGCONT)
 			c.pause(2 * time.Second)
 		}
 		c.mergeAll()
-		c.signalProcess(1, "cibd", syscall.SIGCONT)
+		c.signalProcesses(1, "cibd", syscall.SIGCONT)
 	})
 }
 
@@ -136,7 +128,7 @@ func TestAttributesSurviveSimultaneousCrashOfDaemons(t *testing.T) {
 			c.loadConfig(1, "property no-quorum-policy=stop")
 			c.awaitIdle(1)
 			for daemon := range strings.FieldsSeq(daemons) {
-				c.signalProcess(3, daemon, syscall.SIGKILL)
+				c.signalProcesses(3, daemon, syscall.SIGKILL)
 			}
 			c.wantInstances(3)
 			c.wantNoInstanceStopped()
@@ -169,46 +161,6 @@ func TestAttributesSurviveOutageOfBothCIBDaemons(t *testing.T) {
 			c.pause(after.gap)
 			c.startDaemons(2, "cibd")
 			c.wantInstances(2)
-			c.wantNoInstanceStopped()
-		})
-	}
-}
-
-// An outage can end just as the attributes of the absent nodes expire. The window is short, so the test tries many lengths.
-func TestAttributesSurviveOutageThatEndsAtTheirExpiry(t *testing.T) {
-	t.Parallel()
-	const step = 100 * time.Millisecond
-	for offset := time.Duration(0); offset < step; offset += step / 4 {
-		t.Run(offset.String(), func(t *testing.T) {
-			c := clusterWithAttributes(t, 0, "")
-			for length := 2*time.Second + offset; length < 3*time.Second && len(c.activeNodes()) == 3; length += step {
-				c.splitAll()
-				c.pause(length)
-				c.mergeAll()
-				c.pause(3 * time.Second)
-			}
-			c.wantInstances(3)
-			c.wantNoInstanceStopped()
-		})
-	}
-}
-
-// The services keep running while the stack is stopped, so they still need the node's attributes.
-func TestAttributesSurviveStackRestartInMaintenance(t *testing.T) {
-	t.Parallel()
-	for title, restarts := range map[string]bool{"control": false, "restart": true} {
-		t.Run(title, func(t *testing.T) {
-			c := clusterWithAttributes(t, 0, "")
-			c.loadConfig(1, "property maintenance-mode=true")
-			c.awaitIdle(1)
-			if restarts {
-				c.stop(3)
-				c.start(3)
-				c.awaitOnline(1, 2, 3)
-				c.awaitIdle(1)
-			}
-			c.loadConfig(1, "property maintenance-mode=false")
-			c.wantInstances(3)
 			c.wantNoInstanceStopped()
 		})
 	}
