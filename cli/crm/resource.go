@@ -82,7 +82,7 @@ func resourceControlCommands() []command {
 			name:    "clear",
 			aliases: []string{"unmigrate", "unmove", "unban"},
 			usage:   "RESOURCE [NODE]",
-			short:   "remove the constraints that move and ban created",
+			short:   "remove the constraints that the commands 'move' and 'ban' created",
 			run:     clearResource,
 		},
 		{

@@ -58,7 +58,7 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	with("commit", "C", "Commit the copy with this `name` to the cluster (needs --force)")
 	with("delete", "D", "Delete the copy with this `name` (needs --force)")
 	do("edit", "E", "Open the active copy with $EDITOR")
-	with("reset", "r", "Overwrite the copy with this `name` with the cluster's configuration (needs --force)")
+	with("reset", "r", "Reset the shadow copy `name` to the cluster's configuration (needs --force)")
 	with("switch", "s", "Switch to the copy with this `name`")
 	fs.BoolVarP(&c.force, "force", "f", false, "Allow commands that overwrite or delete data")
 	fs.BoolVarP(&c.batch, "batch", "b", false, "Do not start a shell that works on the copy")

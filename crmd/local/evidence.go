@@ -134,7 +134,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	case denied && m == byWatchdog:
 		return fmt.Errorf("%s has no watchdog that is armed", n.Name)
 	case denied:
-		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name there, and restart its stack", n.Name)
+		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target", n.Name)
 	case isSet(evidence):
 		return nil
 	case m == byWatchdog:
