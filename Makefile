@@ -6,12 +6,14 @@ GO      ?= go
 DESTDIR ?=
 PREFIX  ?= /usr
 
-# A test that takes longer than this hangs.
+# The tests of a package are assumed to hang if they take longer than this.
 TEST_TIMEOUT ?= 35m
 
-# Programs, tests and the linter share what is compiled if all are built alike.
+# Programs, tests and the linter use the same settings, so that they share the build
+# cache.
 export CGO_ENABLED := 0
-# gRPC's trace page uses templates, for whose sake the linker would keep every method.
+# The tag grpcnotrace omits gRPC's trace page. That page uses templates, which would
+# prevent the linker from removing unused methods.
 export GOFLAGS     := -trimpath -buildvcs=false -tags=grpcnotrace $(GOFLAGS)
 
 BIN     := bin
@@ -22,7 +24,7 @@ TOOL_PACKAGES := github.com/bufbuild/buf/cmd/buf \
 	google.golang.org/protobuf/cmd/protoc-gen-go \
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc \
 	mvdan.cc/gofumpt
-# Which commit was built, also where another user owns the clone.
+# The commit being built. safe.directory lets git read a clone that another user owns.
 COMMIT  := $(shell git -c safe.directory='*' describe --always --abbrev=7 --dirty --exclude='*' 2>/dev/null)
 TAG     := $(shell git -c safe.directory='*' describe --tags --abbrev=0 --match='v[0-9]*' 2>/dev/null)
 LDFLAGS := -s -w
@@ -34,7 +36,7 @@ all: build
 build: $(BIN)/THIRD-PARTY
 	$(GO) build -ldflags '$(LDFLAGS) -X github.com/quorate/quorate/cli.Commit=$(COMMIT) -X github.com/quorate/quorate/cli.Tag=$(TAG)' -o $(BIN)/ ./cmd/...
 
-# What the licences of the modules ask for beside the programs.
+# THIRD-PARTY holds the license notices that must be distributed with the programs.
 $(BIN)/THIRD-PARTY: go.mod go.sum dist/notices.sh
 	@case $$(cd / && $(GO) env GOVERSION) in go1.?|go1.?.*|go1.1?*|go1.20*) \
 	  echo "Quorate needs Go $$(sed -n 's/^go //p' go.mod); $(GO) is $$(cd / && $(GO) env GOVERSION). Get it from https://go.dev/dl"; exit 1 ;; esac
@@ -56,9 +58,9 @@ uninstall:
 demo: build
 	@test/demo/demo.sh
 
-# test runs the quick tier: packages and simulations, then, with the machine to
-# themselves, real daemons on several nodes: never from the cache, which does not
-# know of the programs that they build.
+# test runs the quick tests. Unit tests and simulations come first. The tests that start
+# real daemons follow, one package at a time. They bypass Go's test cache, because it does
+# not notice changes to the programs that these tests build.
 test:
 	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$')
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
@@ -100,8 +102,9 @@ suite-soak:
 	$(MAKE) --no-print-directory soak PROVE=1
 	$(MAKE) --no-print-directory soak MINUTES=5
 
-# soak runs random faults on booted nodes; it needs root. SCRIPT='...' replays printed
-# rounds, and PROVE=1 shows that the checks can fail.
+# soak injects random faults into a running cluster, and needs root. SCRIPT='...' replays
+# the rounds that an earlier run printed. PROVE=1 sabotages the cluster to verify that the
+# checks notice.
 SEED    ?= 1
 MINUTES ?= 15
 OVERLAP ?= 0.6
@@ -109,14 +112,15 @@ soak:
 	$(GO) test -vet=off -count=1 -v -timeout 0 ./test/internal/soak -run $(if $(PROVE),TestSabotage,TestSoak) \
 	  -soak.seed=$(SEED) -soak.minutes=$(MINUTES) -soak.overlap=$(OVERLAP) -soak.script='$(SCRIPT)'
 
-# The race detector looks at packages that start goroutines or guard against others:
-# it finds nothing in pure cores, and takes minutes for them.
+# CONCURRENT lists the packages that use goroutines or synchronization. Only these run
+# under the race detector, which would take minutes on the others and find nothing.
 CONCURRENT = $$(git grep -lE '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|"sync(/atomic)?"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
 	xargs -n1 dirname | sort -u | sed 's|^|./|')
 
-# check is the gate of each commit: style, vet and lint (golangci-lint runs both),
-# race detector, generated code. Tests that run themselves as a program need not
-# wait a second at each end for late races.
+# check must pass before each commit. It checks formatting, runs golangci-lint (which
+# includes vet) and the race detector, and verifies generated code. atexit_sleep_ms=0
+# removes the race detector's one-second wait at exit, which slows down tests that run
+# their own binary as a subprocess.
 check: tools
 	@out=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go' | grep -v '\.pb\.go$$')); \
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
@@ -125,15 +129,16 @@ check: tools
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short -timeout $(TEST_TIMEOUT) $(CONCURRENT)
 	$(MAKE) --no-print-directory verify
 
-# bench measures; QUORATE_REAL_SIMULATE names a crm_simulate to compare with, which
-# takes minutes.
+# bench runs the benchmarks. To compare with Pacemaker, set QUORATE_REAL_SIMULATE to its
+# crm_simulate. The comparison takes minutes.
 bench:
 	$(GO) test -run '^$$' -bench . -benchmem -timeout 60m ./...
 
-# fuzz gives each parser and decoder a while: FUZZTIME=1m make fuzz, FUZZTIME=10000000x
-# FUZZ=./messaging/totem make fuzz. Only our own code tells what is new: Go goes
-# through the counters of all code that has them after each input. The settings of
-# the runtime are worth a third: each input has a stack of its own, which grows.
+# fuzz runs each fuzz test for FUZZTIME, which is a duration (1m) or a count (10000000x).
+# FUZZ selects the packages, as in FUZZ=./messaging/totem. Only this module is
+# instrumented for coverage, because Go scans every coverage counter after each input. The
+# GODEBUG and GOGC settings speed fuzzing up by about a third, because each input runs on
+# a new stack that has to grow.
 FUZZTIME ?= 10s
 FUZZ ?= ./...
 fuzz:
@@ -152,13 +157,15 @@ generate: tools
 	PATH="$(CURDIR)/$(TOOLS):$$PATH" buf generate
 	$(GO) run ./cmd/quorate man docs/man/src docs/man docs/operations
 
-# docs writes the man pages, and all of docs/ as a static site; a broken link fails.
+# docs generates the man pages and renders docs/ as a static site. It fails on a broken
+# link.
 docs:
 	$(GO) run ./cmd/quorate man docs/man/src docs/man docs/operations
 	rm -rf $(BIN)/site
 	$(GO) run ./internal/docsite . $(BIN)/site
 
-# verify regenerates into a scratch folder and fails on a difference.
+# verify regenerates the generated files in a temporary directory, and fails if they
+# differ from those in the tree.
 verify: tools
 	@PATH="$(CURDIR)/$(TOOLS):$$PATH"; export PATH; buf lint && \
 	  tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
@@ -178,8 +185,8 @@ $(TOOLS)/.built: tools/go.mod tools/go.sum
 	cd tools && GOBIN="$(CURDIR)/$(TOOLS)" $(GO) install $(TOOL_PACKAGES)
 	@touch $@
 
-# vuln asks the vulnerability database about what we link (exit 3: something was
-# found). VULNDB names a copy where the public one is out of reach.
+# vuln checks the linked code for known vulnerabilities. Status 3 means that some were
+# found. Set VULNDB to a mirror if the public database is unreachable.
 VULNDB ?= https://vuln.go.dev
 vuln:
 	@log=$$(mktemp); trap 'rm -f "$$log"' EXIT; rc=0; \
