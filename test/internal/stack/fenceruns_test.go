@@ -26,10 +26,10 @@ func TestMessagingRestartOnFencingNodeDoesNotRepeatFencing(t *testing.T) {
 
 func TestFencingScenariosKeepGuaranteesWithVariedTiming(t *testing.T) {
 	for _, name := range []string{
-		"agent-ends-the-boot-after-a-shutdown",
+		"slow-fence-agent-resets-a-node-that-booted-after-a-shutdown",
 		"client-is-cut-off-during-its-fencing",
 		"client-repeats-an-abandoned-fencing",
-		"fresh-dc-meets-a-running-fence-agent",
+		"new-dc-is-elected-while-a-fence-agent-runs",
 		"isolated-target-fails-its-own-fencing",
 	} {
 		text := strings.Replace(readScenario(t, "testdata/"+name+".txt").String(), " timing=695", "", 1)

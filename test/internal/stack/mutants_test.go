@@ -34,10 +34,10 @@ var (
 // The mutants map holds edits that inject bugs, most of which earlier releases had. Each mutant is
 // named after the scenario in testdata that catches it.
 var mutants = map[string][]edit{
-	"stale-cib-boots-first":        {ignoreTerms, trustQuorumFlag},
-	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},
-	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
-	"own-stop-after-a-refresh": {
+	"stale-cib-boots-first":                          {ignoreTerms, trustQuorumFlag},
+	"empty-disks-boot-first":                         {ignoreTerms, trustQuorumFlag},
+	"former-majority-merges-with-an-isolated-writer": {ignoreTerms, trustQuorumFlag},
+	"self-stop-after-a-refresh": {
 		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
 		{"lrmd/instance.go", "func (res Result) ShowsActive() bool {", "$0\nif MUTANT { return false }"},
 	},
@@ -73,7 +73,7 @@ var mutants = map[string][]edit{
 		},
 		certifyStartOnly,
 	},
-	"scheduler-stays-away": {
+	"scheduler-stays-down": {
 		{"crmd/core/daemons.go", "checkDaemons() {", "$0\nif MUTANT { return }"},
 	},
 	"controller-in-a-crash-loop": {
@@ -99,7 +99,7 @@ var mutants = map[string][]edit{
 		{"cib/replica/start.go", "case cfg.SnapshotAge < 0", "$0 || MUTANT"},
 		{"crmd/dc/states.go", "needsState(n *peer.Node) bool {", "$0\nif MUTANT { return n.Ring }"},
 	},
-	"remote-node-lost-with-its-holder": {
+	"remote-node-lost-with-its-connection-host": {
 		{
 			"pengine/status/remote.go", "awaitsConnection(connection *Resource) bool {",
 			"$0\nif MUTANT { return false }",
@@ -153,16 +153,16 @@ var mutants = map[string][]edit{
 		{"crmd/dc/unfence.go", "requireUnfencing(target string) {", "$0\nif MUTANT { return }"},
 		ignoreOwnStatus,
 	},
-	"storage-agent-outlives-its-controller":      {ignoreOwnStatus},
-	"loser-of-storage-race-turns-off-the-winner": {ignoreOwnStatus},
-	"forgotten-cut-off-in-maintenance":           {ignoreOwnStatus},
+	"storage-agent-outlives-its-controller":       {ignoreOwnStatus},
+	"loser-of-storage-race-turns-off-the-winner":  {ignoreOwnStatus},
+	"storage-fencing-is-forgotten-in-maintenance": {ignoreOwnStatus},
 	"storage-agent-acts-after-a-merge": {
 		{"crmd/local/access.go", "if l.access.hasJoined && l.access.unfencing != nil", "$0 && !MUTANT"},
 	},
 	"target-reboots-during-a-later-delay": {
 		{"crmd/fencing/recall.go", "whyRecall(m callContext, o *op) string {", "$0\nif MUTANT && o.levels[0].at > 0 { return \"\" }"},
 	},
-	"paused-dc-reads-its-order-after-a-merge": {
+	"paused-dc-receives-its-fencing-request-after-a-merge": {
 		{"crmd/local/conditions.go", "return run.IfAbsent && n != nil", "$0 && !MUTANT"},
 	},
 	"split-ends-during-the-delay-of-storage-fencing": {
