@@ -86,7 +86,7 @@ func All() []Option {
 			Default: "ask",
 			Values:  []string{"ask", "always", "never"},
 			Text: "whether start, stop and " +
-				"manage on a group override its members' settings; in scripts, ask means always",
+				"manage on a group override its members' settings; scripts treat 'ask' as 'always'",
 		},
 		{
 			Name:    "obscure-pattern",
