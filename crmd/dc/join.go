@@ -108,7 +108,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 		return
 	}
 	j.speaks[from] = r.Speaks
-	j.states.cancelExpiry(n, r)
+	j.states.cancelExpiry(n, r.Boot)
 	ack := &wire.JoinAck{JoinID: r.JoinID, To: from, OK: true}
 	why := whyIncompatible(r.FeatureSet)
 	if refusal := r.Refusal(n.Name); why == "" && refusal != "" {
@@ -201,26 +201,11 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	if msg.Shutdown && j.Seen.Attr(n.UUID(), "shutdown") == "" {
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Value: strconv.FormatInt(j.Now.Wall.Unix(), 10)}, nil)
 	}
-	j.restoreAttrs(n, msg.Attrs)
 	j.syncMemberAttrs(from, n)
 	j.restoreUnfencing(n, msg.Unfenced)
 	j.states.syncNodeStates()
 	j.transitions.invalidate("node " + n.Name + " joined")
 	j.advanceState()
-}
-
-// restoreAttrs writes the transient attributes that a member has reported, if its attributes were erased while it was
-// away. The missing boot ID shows that they were erased.
-func (j *joins) restoreAttrs(n *peer.Node, reported []byte) {
-	sets, err := document.Parse(reported)
-	if err != nil || j.Stale || j.Seen.Attr(n.UUID(), cib.AttrBootID) != "" {
-		return
-	}
-	for nv := range document.All(sets, "nvpair") {
-		if name := document.Get(nv, "name"); j.Seen.Attr(n.UUID(), name) == "" {
-			j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: name, Value: document.Get(nv, "value")}, nil)
-		}
-	}
 }
 
 // restoreUnfencing rewrites the attributes that record a member's unfencing if the CIB has lost them. It does nothing

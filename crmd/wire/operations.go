@@ -23,9 +23,6 @@ type JoinConfirm struct {
 	// Unfenced holds the attributes of the member's last unfencing, so that the DC can restore them if the CIB has
 	// lost them. It is set only if the member can ask all unfencing devices whether it has been cut off since.
 	Unfenced *Unfencing `codec:",omitempty"`
-	// Attrs is the member's <transient_attributes> element as XML text. It is set only while the member's CIB daemon,
-	// which normally restores those attributes after a split, is down. Earlier releases ignore it.
-	Attrs []byte `codec:",omitempty"`
 }
 
 // An Unfencing holds the values of the transient attributes that record the unfencing of a node.

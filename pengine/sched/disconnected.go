@@ -34,6 +34,13 @@ func (s *scheduler) runsUnattended(n *node) bool {
 	return (stops || isStranded(n)) && s.c.IsRunByQuorate()
 }
 
+// lacksConnection reports whether n is a remote or guest node without a working connection, for whatever reason. The
+// node may have died or rebooted, so its history does not prove that an unmanaged resource is still running.
+func (s *scheduler) lacksConnection(n *node) bool {
+	conn := n.Connection
+	return conn != nil && (!n.Online || n.Reconnecting || conn.Any(status.Failed|status.StartPending) || s.runsUnattended(n))
+}
+
 // keepsRoleUnattended reports whether the action is a no-op start or promotion of an unmanaged resource on a healthy
 // but disconnected node. The resource is already started or promoted, so the action never runs and needs no
 // connection.
@@ -45,12 +52,12 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource on a healthy
-// but disconnected node. There is one exception: nothing is blocked for a guest node that was disconnected cleanly
+// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource on a
+// disconnected node. There is one exception: nothing is blocked for a guest node that was disconnected cleanly
 // and has an unmanaged container, because its history is trusted.
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
-		if len(n.Running) == 0 || !s.runsUnattended(n) || s.c.IsLeftDisconnected(n) {
+		if len(n.Running) == 0 || !s.lacksConnection(n) || s.c.IsLeftDisconnected(n) {
 			continue
 		}
 		needs := s.startRequirements()
@@ -77,7 +84,7 @@ func (r *rsc) isOnlyProvidedBy(n *node) bool {
 		role = status.RolePromoted
 	}
 	standsIn := func(k *rsc) bool {
-		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.runsUnattended(k.node()) && k.NextRole >= role && k.canStart()
+		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.lacksConnection(k.node()) && k.NextRole >= role && k.canStart()
 	}
 	return !slices.ContainsFunc(r.top().primitives(), standsIn)
 }
