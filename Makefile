@@ -85,7 +85,8 @@ UNIT_SAFETY_TESTS = \
 	TestStopOfReloadingUnitCausesNoFencing TestOrdinaryUnitsMoveWithoutFencing \
 	TestDaemonThatSurvivesItsInitScriptCausesFencing TestHeldUnitDoesNotUseUpAnotherStopTimeout \
 	TestInitScriptIsNotStoppedTwiceAtOnce TestLateUnitStopsAtPoweroff \
-	TestReloadDoesNotUseUpTheStopTimeoutOfADaemon TestUnitRunsOnceIfItsFinalTeardownFails \
+	TestStopWaitsForIndirectlyStartedWorker TestInitScriptWithFixedPauseStopsInTime \
+	TestDaemonRunsItsStopCommandAfterShortReload TestUnitRunsOnceIfItsFinalTeardownFails \
 	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety

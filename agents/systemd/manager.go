@@ -28,7 +28,9 @@ type unit struct {
 	// The remaining fields are set only if the unit is not active.
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
-	stoppingPart string   // name of a dependent unit that is still stopping
+	stoppingPart string   // name of a part or worker that is still stopping
+	// hasStoppingClient is set if another dependent unit is still stopping.
+	hasStoppingClient bool
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
@@ -114,7 +116,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if u.active == "inactive" || u.active == "failed" {
-		if u.stoppingPart, err = conn.stoppingPart(ctx, p, &b.resources); err != nil {
+		if err := conn.readDependents(ctx, p, &b.resources, &u); err != nil {
 			return unit{}, fmt.Errorf("systemd: cannot read the dependent units of %s: %w", name, conn.wrapIfReplyLost(err))
 		}
 	}

@@ -16,8 +16,8 @@ import (
 // A target or a unit such as postgresql.service may have no processes of its own. The work is done by its
 // "parts", which are the units that name it in PartOf=. When the unit is stopped, systemd stops its parts
 // too, but reports the stop job as done without waiting for them. The same holds for its other "dependents",
-// which name it in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if the unit also starts it.
-// Any other dependent is only a client, such as a metrics exporter, and the resource has stopped even if a client has not.
+// which name it in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if it uses BindsTo=, or if the
+// unit also starts it. Any other dependent is only a client, such as a metrics exporter, and cannot fail the stop.
 
 // partsOf returns the names of a unit's direct parts, given the unit's properties.
 func partsOf(properties map[string]any) []string {
@@ -84,10 +84,19 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 			return nil, nil
 		}
 		dependents = append(dependents, dependent{name, clientUnit})
-		members[name] = partsAndStartedUnits(p)
+		members[name] = possibleWorkers(p)
 		return dependentsOf(p), nil
 	})
-	workers, _ := walk(partsAndStartedUnits(properties), func(name string) ([]string, error) { return members[name], nil })
+	if err != nil || len(members) == 0 {
+		return dependents, err
+	}
+	workers, err := walk(possibleWorkers(properties), func(name string) ([]string, error) {
+		if !strings.HasSuffix(name, ".target") {
+			return members[name], nil
+		}
+		p, err := c.GetUnitPropertiesContext(ctx, name)
+		return possibleWorkers(p), err
+	})
 	for i, d := range dependents {
 		if d.role == clientUnit && slices.Contains(workers, d.name) {
 			dependents[i].role = workerUnit
@@ -96,10 +105,10 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 	return dependents, err
 }
 
-// partsAndStartedUnits returns a unit's parts and the units that systemd starts with it, given the unit's properties.
-func partsAndStartedUnits(properties map[string]any) []string {
+// possibleWorkers returns a unit's parts, the units that are bound to it, and the units that systemd starts with it.
+func possibleWorkers(properties map[string]any) []string {
 	names := partsOf(properties)
-	for _, property := range []string{"Wants", "Requires", "BindsTo", "Upholds", "Triggers"} {
+	for _, property := range []string{"BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers"} {
 		list, _ := properties[property].([]string)
 		names = append(names, list...)
 	}
@@ -122,38 +131,47 @@ func (s *resourceSet) contains(properties map[string]any) bool {
 	return slices.ContainsFunc(dropIns, func(path string) bool { return filepath.Base(path) == dropInName })
 }
 
-// stoppingPart returns the name of a part or worker that is still stopping, or of a part whose processes
-// survived its stop. It returns "" if the unit with the given properties has neither.
-func (c *connection) stoppingPart(ctx context.Context, properties map[string]any, resources *resourceSet) (string, error) {
+// readDependents records in u whether a dependent unit is still stopping, or a part has processes that survived its
+// stop. The properties are those of the unit.
+func (c *connection) readDependents(ctx context.Context, properties map[string]any, resources *resourceSet, u *unit) error {
 	parts, err := c.allParts(ctx, properties)
 	if err != nil {
-		return "", err
+		return err
 	}
 	dependents, err := c.allDependents(ctx, properties, resources)
 	if err != nil || len(parts)+len(dependents) == 0 {
-		return "", err
+		return err
 	}
 	names := slices.Concat(parts, strings.Fields(managerUnits))
 	for _, d := range dependents {
-		if d.role == workerUnit {
+		if d.role != otherResource {
 			names = append(names, d.name)
 		}
 	}
 	slices.Sort(names)
 	states, err := c.ListUnitsByNamesContext(ctx, slices.Compact(names))
-	if name := firstStopping(states); name != "" || err != nil {
-		return name, err
+	if err != nil {
+		return err
 	}
+	isClient := func(s sd.UnitStatus) bool {
+		return slices.Contains(dependents, dependent{s.Name, clientUnit}) && !slices.Contains(parts, s.Name)
+	}
+	u.stoppingPart = firstStopping(slices.DeleteFunc(slices.Clone(states), isClient))
+	if u.stoppingPart != "" {
+		return nil
+	}
+	u.hasStoppingClient = firstStopping(states) != ""
 	for _, s := range states {
 		if isManager(s) || !slices.Contains(parts, s.Name) {
 			continue
 		}
-		u := unit{load: s.LoadState, active: s.ActiveState}
-		if err := c.readSurvivors(ctx, s.Name, &u); err != nil || u.abandoned {
-			return s.Name, err
+		part := unit{load: s.LoadState, active: s.ActiveState}
+		if err := c.readSurvivors(ctx, s.Name, &part); err != nil || part.abandoned {
+			u.stoppingPart = s.Name
+			return err
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // isManager reports whether s describes one of the cluster's own units.

@@ -33,18 +33,22 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 
 // stopScript stops an init script whose hold unit has just been removed. During a shutdown of the machine, the removal
 // lets systemd stop the script's unit, which may run the script itself. stopScript waits for that first, because a
-// script has to tolerate a repeated stop, but not two stops at once.
+// script has to tolerate a repeated stop, but not two stops at once. It does not repeat a stop that has worked, because
+// both would have to fit into one timeout.
 func (c *Class) stopScript(ctx context.Context, req agents.Request, name string, run func(agents.Request) agents.Result) agents.Result {
 	began, timeout := c.cfg.Clock.Wall(), timeoutOf(req)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var r agents.Result
+	jobs, _ := c.mgr.stopJobs(ctx, name)
 	err := c.awaitStopJobs(ctx, name, halfway(ctx))
 	if err == nil {
 		deadline, _ := ctx.Deadline()
 		req.Timeout = min(req.Timeout, max(0, time.Until(deadline)).Truncate(time.Second)+time.Second)
 		err = c.superviseStop(ctx, name, func() bool {
-			r = run(req)
+			if jobs.unfinished() == "" || !reportsStopped(req, run) {
+				r = run(req)
+			}
 			return isSuccess(r)
 		})
 	}
@@ -57,4 +61,11 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	return r
+}
+
+// reportsStopped reports whether the status action of an init script says that its service is not running.
+func reportsStopped(req agents.Request, run func(agents.Request) agents.Result) bool {
+	req.Action, req.Subreaper = "monitor", nil
+	r := run(req)
+	return r.Status == agents.StatusDone && r.Exit == agents.NotRunning
 }

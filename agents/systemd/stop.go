@@ -57,7 +57,12 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 
 // checkStopped returns the result of a stop whose job has ended with the given result.
 func (c *Class) checkStopped(ctx context.Context, name, result string) agents.Result {
+	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
+	// A unit that looks like a client may be a worker that a command has started, so it gets some time too.
+	for err == nil && u.hasStoppingClient && time.Now().Before(limit) && c.pause(ctx, deadlockPoll) {
+		u, err = c.waitUntilSettled(ctx, name)
+	}
 	if err != nil {
 		return errorResult("stop", err)
 	}
@@ -90,21 +95,16 @@ func (c *Class) warnOfTriggers(ctx context.Context, name string, triggers []stri
 	}
 }
 
-// maxReloadWait is how long a stop waits for the reload of an ordinary daemon.
-const maxReloadWait = 2 * time.Second
-
 // awaitReload waits for the reload of a service to end, because systemd skips ExecStop= if it interrupts a reload.
-// If a signal can stop the service too, the wait is limited, because a daemon may need most of the timeout to exit.
-// The limit is longer with RemainAfterExit=yes, where systemd may not know which process to signal.
+// If a signal can stop the service too, the wait ends after half of the timeout.
 func (c *Class) awaitReload(ctx context.Context, name string) (unit, error) {
-	began, limit := time.Now(), halfway(ctx)
+	limit := halfway(ctx)
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		u, err := c.unitState(ctx, name)
 		if err != nil || u.active != "reloading" || !u.service.hasStopCommand {
 			return u, err
 		}
-		isLate := time.Now().After(limit) || !u.service.remains && time.Since(began) > maxReloadWait
-		if isLate && !c.activations.observe(name, u, false).needsStopCommand() {
+		if time.Now().After(limit) && !c.activations.observe(name, u, false).needsStopCommand() {
 			return u, nil
 		}
 		if !c.pause(ctx, wait) {

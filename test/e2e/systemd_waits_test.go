@@ -89,21 +89,6 @@ func TestLateUnitStopsAtPoweroff(t *testing.T) {
 	}
 }
 
-// The daemon needs 9 s of its 15 s stop timeout, and a signal stops it even during a reload.
-func TestReloadDoesNotUseUpTheStopTimeoutOfADaemon(t *testing.T) {
-	files := map[string]string{
-		"/usr/local/bin/server": "#!/bin/sh\ntrap 'sleep 9; exit 0' TERM\nsleep infinity & wait\n",
-		"vip.service":           "[Service]\nKillMode=mixed\nExecStart=/usr/local/bin/server\nExecReload=/bin/sleep 60\nExecStop=/bin/true\n",
-	}
-	for name, command := range map[string]string{"idle": "true", "reloading": "systemctl reload --no-block vip"} {
-		t.Run(name, func(t *testing.T) {
-			if moveAddressUnit(t, files, command) {
-				t.Error("a healthy node was fenced")
-			}
-		})
-	}
-}
-
 // A unit that undoes partial starts releases its address in ExecStopPost=.
 func TestUnitRunsOnceIfItsFinalTeardownFails(t *testing.T) {
 	unit := addressUnit("oneshot", "/bin/true") + "ExecStopPost=/bin/sh -c 'sleep 1; test ! -e /run/busy && " + deleteAddressCommand + "'\n"
