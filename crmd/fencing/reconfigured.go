@@ -23,7 +23,7 @@ func (c *Coordinator) updateLevel(o *op) bool {
 	}
 	for _, level := range configured {
 		if includes(level, devices) {
-			o.levels[0] = newLevel(planSteps(level, o.req.Action))
+			l.restartWith(planSteps(level, o.req.Action))
 			return true
 		}
 	}
@@ -33,6 +33,15 @@ func (c *Coordinator) updateLevel(o *op) bool {
 	o.recordFailure(Answer{Cause: NoDevice, Why: "the fence devices of " + o.req.Target + " have changed since the request"})
 	o.levels = o.levels[1:]
 	return true
+}
+
+// restartWith replaces the steps that remain. A level that is half done keeps its completed steps, so that it is not
+// withdrawn before it has restored the power.
+func (l *level) restartWith(steps []step) {
+	if l.currentStep() == nil {
+		l.at = 0
+	}
+	l.steps, l.tried, l.worked = slices.Concat(l.steps[:l.at], steps), map[string]bool{}, false
 }
 
 // requiredDevices returns the devices that have to switch off or reboot the target.

@@ -27,6 +27,7 @@ func TestFencingFollowsChangedLevels(t *testing.T) {
 		{"broken a b", "broken a,b", "broken:reboot a:off b:off a:on b:on success"},
 		{"broken a", "broken", "broken:reboot failed"},
 		{"a b", "a,b", "a:reboot a:off b:off a:on b:on success"},
+		{"a,b", "a,b,c", "a:off a:off b:off c:off a:on b:on c:on success"},
 		{"a,b", "a b", "a:off b:off a:on b:on success"},
 		{"a", "b", "a:reboot success"},
 	} {
