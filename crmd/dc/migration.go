@@ -107,9 +107,6 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		switch {
 		case !isLost(o.Source):
 			kept = append(kept, o)
-		case s.hasStoppedCleanly(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
-			// A DC has let both nodes shut down, which it does only after it has dealt with their migrations. A refresh
-			// may have erased the record, and doubting the migration now would get the target fenced.
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
@@ -253,6 +250,11 @@ func (s *nodeStates) reprobeTargets() {
 	var waiting []migration
 	var changed []string // the sources whose unprobedAttr is out of date
 	for _, m := range s.migrations {
+		if !m.fenced && s.Root != nil && s.hasStoppedCleanly(m.source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target)) {
+			// A DC lets nodes shut down only after it has dealt with their migrations. A refresh may have erased the
+			// record, and doubting the migration now would get the target fenced.
+			continue
+		}
 		m.fenced = m.fenced || s.isWrittenOff(m.source) || s.hasReturnedWithoutRecord(m)
 		if !m.fenced || s.Root == nil {
 			waiting = append(waiting, m)
