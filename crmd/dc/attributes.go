@@ -4,6 +4,8 @@
 package dc
 
 import (
+	"strings"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
@@ -15,7 +17,8 @@ import (
 
 // Transient attributes belong to one incarnation of a node. A node that leaves the ring may only have
 // restarted some daemons, so its attributes are kept for a grace period. They are deleted if
-// the node does not return in time, returns after a shutdown or a reboot, or is fenced.
+// the node does not return in time, returns after a shutdown or a reboot, or is fenced. A partition without quorum
+// keeps most of them for longer, because it cannot tell a dead node from a network outage.
 
 // hasAttributesOfEarlierBoot reports whether a node has rebooted since its transient attributes were set. Such
 // attributes remain if no DC saw the node reboot and another node's CIB daemon kept the status section.
@@ -29,8 +32,19 @@ func (s *nodeStates) startExpiry(n *peer.Node) {
 	if a.Expiry.Set {
 		return
 	}
-	a.Expiry, a.LeftCleanly = nodes.MarkAt(s.Now.Mono+s.Cfg.Grace), s.Record(n).ExpectedDown()
+	a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
+	a.LeftCleanly = s.Record(n).ExpectedDown()
 	s.setExpiryTimer()
+}
+
+// resumeExpiry starts a new grace period for the attributes that were kept while this partition had no quorum.
+func (s *nodeStates) resumeExpiry() {
+	for _, n := range s.Peers.All() {
+		if s.Quorum.Quorate && s.Record(n).Away() && !n.Online() && s.Seen.Attr(n.UUID(), nodes.BootIDAttr) != "" {
+			s.Record(n).Attributes.Expiry = nodes.Mark{} // The old period could end in the middle of the merge.
+			s.startExpiry(n)
+		}
+	}
 }
 
 // cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes
@@ -42,7 +56,7 @@ func (s *nodeStates) cancelExpiry(n *peer.Node, req *wire.JoinRequest) {
 	}
 	r.Attributes.Expiry = nodes.Mark{}
 	sameBoot := req.BootID != "" && req.BootID == s.Seen.Attr(n.UUID(), nodes.BootIDAttr)
-	onlyCrashed := sameBoot && !r.Attributes.LeftCleanly && s.Seen.Attr(n.UUID(), "shutdown") == ""
+	onlyCrashed := sameBoot && !s.hasLeftOnPurpose(n)
 	if !r.SameController(req.Boot) && !onlyCrashed && s.hasAttributes(n) {
 		s.eraseAttributes(n, nil)
 	}
@@ -57,21 +71,52 @@ func (s *nodeStates) expireAttributes() {
 			continue
 		}
 		a.Expiry = nodes.Mark{}
-		if n.Online() || !s.hasAttributes(n) {
+		paths := s.pathsToExpire(n)
+		if n.Online() || len(paths) == 0 {
 			continue
 		}
-		// The CIB may refuse the deletion, for example during a merge. It is then repeated only while the node stays
+		// The CIB may refuse a deletion, for example during a merge. It is then repeated only while the node stays
 		// away, because a node that returns with its services still needs its attributes.
 		a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
-		if !s.Stale {
-			s.writer.deleteStatus(n.UUID(), view.StatePath(n.UUID(), "transient_attributes"), func(err error) {
-				if err == nil {
+		if s.Stale {
+			continue
+		}
+		for _, path := range paths {
+			s.writer.deleteStatus(n.UUID(), path, func(err error) {
+				if err == nil && path == attributesPath(n) {
 					a.Expiry = nodes.Mark{}
 				}
 			})
 		}
 	}
 	s.setExpiryTimer()
+}
+
+func attributesPath(n *peer.Node) string { return view.StatePath(n.UUID(), "transient_attributes") }
+
+// pathsToExpire returns the XPaths of the attributes to delete when a node's grace period has ended. Without quorum,
+// a lost node loses only the attributes that a fencing by another partition would invalidate. The boot ID stays, so
+// that a reboot is still noticed.
+func (s *nodeStates) pathsToExpire(n *peer.Node) (paths []string) {
+	if !s.hasAttributes(n) {
+		return nil
+	}
+	mayAct := s.Quorum.Quorate || strings.EqualFold(s.Options.Text("no-quorum-policy"), "ignore")
+	if mayAct || s.hasLeftOnPurpose(n) || s.Seen.Attr(n.UUID(), nodes.BootIDAttr) == "" {
+		return []string{attributesPath(n)}
+	}
+	for nv := range document.All(document.Child(s.NodeState(n.UUID()), "transient_attributes"), "nvpair") {
+		switch name := document.Get(nv, "name"); name {
+		case "#node-unfenced", "#digests-all", "#digests-secure", "terminate":
+			paths = append(paths, attributesPath(n)+"//nvpair[@name='"+name+"']")
+		}
+	}
+	return paths
+}
+
+// hasLeftOnPurpose reports whether a node had shut down, or was shutting down, when it left.
+func (s *nodeStates) hasLeftOnPurpose(n *peer.Node) bool {
+	return s.Record(n).Attributes.LeftCleanly || s.Seen.Attr(n.UUID(), "shutdown") != ""
 }
 
 // setExpiryTimer sets the timer for the grace period that ends first.
@@ -91,7 +136,7 @@ func (s *nodeStates) setExpiryTimer() {
 // the DC repeats it before letting the node join again.
 func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
 	s.Record(n).Attributes.Stale = true
-	s.writer.deleteStatus(n.UUID(), view.StatePath(n.UUID(), "transient_attributes"), func(err error) {
+	s.writer.deleteStatus(n.UUID(), attributesPath(n), func(err error) {
 		if err == nil {
 			s.Record(n).Attributes.Stale = false
 		}

@@ -76,9 +76,11 @@ func (d *Controller) SyncNodeStates() {
 	d.states.syncNodeStates()
 }
 
-// SyncQuorum updates have-quorum in the CIB if it differs from the ring's quorum state.
+// SyncQuorum updates have-quorum in the CIB if it differs from the ring's quorum state. With quorum, the transient
+// attributes of absent nodes begin to expire.
 func (d *Controller) SyncQuorum() {
 	d.states.syncQuorum()
+	d.states.resumeExpiry()
 }
 
 // SyncWatchdog updates have-watchdog in the CIB if it is out of date.

@@ -108,7 +108,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 		return
 	}
 	j.speaks[from] = r.Speaks
-	j.states.cancelExpiry(n, r.Boot)
+	j.states.cancelExpiry(n, r)
 	ack := &wire.JoinAck{JoinID: r.JoinID, To: from, OK: true}
 	why := whyIncompatible(r.FeatureSet)
 	if refusal := r.Refusal(n.Name); why == "" && refusal != "" {

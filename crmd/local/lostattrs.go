@@ -60,15 +60,6 @@ func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	l.ownWrite(statusUpdate(update), nil)
 }
 
-// attrsToReport returns this node's last known transient attributes if its CIB daemon is down, and otherwise nil.
-func (l *Node) attrsToReport() []byte {
-	sets := document.Child(l.NodeState(l.uuid), "transient_attributes")
-	if !l.Stale || !isFromBoot(sets, l.Cfg.BootID) {
-		return nil
-	}
-	return document.Compact(missingAttrs(document.Clone(sets), nil))
-}
-
 // isFromBoot reports whether a transient_attributes element, which may be nil, belongs to the given boot of its node.
 func isFromBoot(sets *etree.Element, boot string) bool {
 	for nv := range document.All(sets, "nvpair") {

@@ -86,7 +86,7 @@ func eachQuorumPolicy(t *testing.T, node int, outage func(c *cluster, faulty boo
 	}
 }
 
-// Each partition deletes the attributes of the absent nodes. A node must get its own back even if it misses the merge.
+// A node must keep its attributes through a network outage, even if its CIB daemon misses the merge.
 func TestAttributesSurviveMergeWhileCIBDaemonIsDown(t *testing.T) {
 	eachQuorumPolicy(t, 3, func(c *cluster, missesMerge bool) {
 		c.splitAll()
