@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -54,14 +55,22 @@ type Watchdog struct {
 	timeout time.Duration // guarded by mu; timeout set on the open device
 	kept    bool          // guarded by mu; systemd's store holds the open device
 	timer   clock.Timer   // guarded by mu
+	// reliedOn is set if the cluster already relied on this node's SBD watcher when the executor started. The driver
+	// is then accepted even if it is unreliable, because refusing it would also stop the watcher.
+	reliedOn bool
 
 	fakeIoctl func(f *os.File, request uint, value int) (int, error) // replaces the driver in tests
+	fakeInfo  *unix.WatchdogInfo                                     // describes the driver that fakeIoctl simulates
 }
 
 // Inherit takes over the device that systemd has kept open since an executor crashed, if there is
 // one. It does not affect the countdown. It must be called before any other method, and before
 // the process starts a child.
-func (w *Watchdog) Inherit() { w.adopt(fdstore.Inherit()[storedName]) }
+func (w *Watchdog) Inherit() {
+	_, err := os.Stat(filepath.Join(w.Root, stateFile))
+	w.reliedOn = err == nil
+	w.adopt(fdstore.Inherit()[storedName])
+}
 
 func (w *Watchdog) adopt(f *os.File) {
 	w.mu.Lock()
@@ -156,8 +165,8 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 			return err
 		}
 		w.file, w.timeout = f, 0
-		if _, err := w.ioctl(unix.WDIOC_GETSUPPORT, 0); err != nil {
-			return errors.Join(fmt.Errorf("%s is not a watchdog device", path), w.closeLocked())
+		if err := w.checkDriverLocked(timeout > 0); err != nil {
+			return err
 		}
 	}
 	if timeout == 0 {
@@ -218,9 +227,6 @@ func (w *Watchdog) ioctl(request uint, value int) (int, error) {
 	}
 	fd := int(w.file.Fd())
 	switch request {
-	case unix.WDIOC_GETSUPPORT:
-		_, err := unix.IoctlGetWatchdogInfo(fd)
-		return 0, err
 	case unix.WDIOC_GETTIMEOUT:
 		seconds, err := unix.IoctlGetUint32(fd, request)
 		return int(seconds), err
