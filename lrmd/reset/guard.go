@@ -30,8 +30,8 @@ const (
 	// file is not in the socket directory, because non-root users can write there.
 	stateFile = "/run/quorate-sbd.json"
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
-	// timeouts stored on them.
-	diskStartTimeout = 30 * time.Second
+	// timeouts stored on them. It matches the default of sbd, which allows for a slow iSCSI login.
+	diskStartTimeout = 2 * time.Minute
 )
 
 // A savedState is the state that a restarted executor takes over from its predecessor.
