@@ -187,6 +187,10 @@ func Check(place, name, v string, kinds ...Kind) (p Problem, bad bool) {
 	if !o.Valid(v) {
 		return invalidValue(o, place, name, v), true
 	}
+	if o.Name == "stonith-watchdog-timeout" && (Cluster{values: map[string]string{o.Name: v}}).Duration(o.Name) < 0 {
+		return Problem{place, name, v, fmt.Sprintf("%s=%s arms each node's watchdog with 5s and ignores SBD_WATCHDOG_TIMEOUT: "+
+			"set it to twice the watchdog timeout that you want, or to 0", name, v)}, true
+	}
 	idle := o.Idle != "" && !o.isDefault(v)
 	return Problem{place, name, v, fmt.Sprintf("%s%s=%s has no effect: %s", placePrefix(place), name, v, o.Idle)}, idle
 }
