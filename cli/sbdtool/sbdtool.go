@@ -1,9 +1,6 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package sbdtool implements quorate sbd, which formats and inspects SBD disks (see
-// package agents/sbd) and sends messages to nodes through them. Its options and output
-// match those of sbd.
 package sbdtool
 
 import (
@@ -25,7 +22,7 @@ import (
 
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
-	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
+	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside | await"
 	// exitFailUnit is the exit code that makes systemd mark a unit as failed when this tool runs as
 	// the unit's ExecCondition. With exit code 1, systemd would just skip the unit.
 	exitFailUnit = 255
@@ -62,7 +59,7 @@ func Tools() []cli.Tool {
 }
 
 func (t *tool) run(ctx context.Context, words []string) error {
-	counts := map[string]int{"create": 1, "dump": 1, "list": 1, "allocate": 2, "message": 3, "beside": 1}
+	counts := map[string]int{"create": 1, "dump": 1, "list": 1, "allocate": 2, "message": 3, "beside": 1, "await": 1}
 	if len(words) == 0 || counts[words[0]] != len(words) {
 		return exit.Errorf(exit.Usage, "sbd: expected %s", verbs)
 	}
@@ -81,6 +78,9 @@ func (t *tool) run(ctx context.Context, words []string) error {
 		return forEachDevice(s.Devices, t.create)
 	case "allocate":
 		return forEachDevice(s.Devices, func(path string) error { return disks.Allocate(ctx, clock.Runtime(), path, words[1]) })
+	case "await":
+		t.Printf("%s\n", awaitFencing(ctx, s))
+		return nil
 	case "dump":
 		return show(ctx, s.Devices, t.dump)
 	case "list":

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sbdtool
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+const (
+	// diskTimeout is how long to wait for the first disk to appear. By default, sbd waits just as long.
+	diskTimeout = 2 * time.Minute
+	// senderGrace is the time that a sender gets after msgwait to see that its poison pill is still there.
+	senderGrace = 2 * time.Second
+)
+
+// awaitFencing waits until a fencing of this node can have completed, and returns a line that says what it did.
+//
+// It runs before the sbd daemon, which clears the node's slot when it starts. If sbd did that within msgwait,
+// fence_quorate_sbd would write the poison pill again, and the node would be reset after every boot.
+func awaitFencing(ctx context.Context, s sbd.Settings) string {
+	if s.CleanStart || s.Delay < 0 {
+		return "sbd is configured not to clear a poison pill early"
+	}
+	var wait time.Duration
+	for _, t := range awaitDisks(ctx, s.Devices) {
+		if at := t.Find(s.Node); at >= 0 && t.Slots[at].Message.Pill() {
+			wait = max(wait, t.Header.MsgWait+senderGrace-s.Delay)
+		}
+	}
+	if wait == 0 {
+		return "found no fencing of this node to wait for"
+	}
+	pause(ctx, wait)
+	return "found a poison pill, and waited " + wait.String() + " for the fencing of this node to complete"
+}
+
+// awaitDisks reads the disks as soon as one of them exists.
+func awaitDisks(ctx context.Context, devices []string) []sbd.Table {
+	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
+	defer cancel()
+	for ; ctx.Err() == nil; pause(ctx, time.Second) {
+		tables, faults := disks.Tables(ctx, clock.Runtime(), devices)
+		if slices.ContainsFunc(faults, func(err error) bool { return !errors.Is(err, fs.ErrNotExist) }) {
+			return tables
+		}
+	}
+	return nil
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
