@@ -84,9 +84,9 @@ func TestNoUnitOwnsSocketDirectory(t *testing.T) {
 	}
 }
 
-// runGenerator returns the drop-ins that the systemd generator creates for messagingd, given
+// runGenerator returns the drop-ins that the systemd generator creates for a service, given
 // a corosync.conf and a capability bounding set.
-func runGenerator(t *testing.T, conf, capabilities string) string {
+func runGenerator(t *testing.T, service, conf, capabilities string) string {
 	t.Helper()
 	dir := t.TempDir()
 	file, status := filepath.Join(dir, "corosync.conf"), filepath.Join(dir, "status")
@@ -102,7 +102,7 @@ func runGenerator(t *testing.T, conf, capabilities string) string {
 		t.Fatalf("%v: %s", err, out)
 	}
 	var all []byte
-	files, _ := filepath.Glob(filepath.Join(dir, "quorate-messagingd.service.d", "*.conf")) // sorted, in the order in which systemd reads them
+	files, _ := filepath.Glob(filepath.Join(dir, service+".service.d", "*.conf")) // sorted, in the order in which systemd reads them
 	for _, f := range files {
 		text, err := os.ReadFile(f)
 		if err != nil {
@@ -114,12 +114,12 @@ func runGenerator(t *testing.T, conf, capabilities string) string {
 }
 
 // messagingd parses packets from the network, so it gets minimal privileges. It may access
-// no device other than the configured quorum disk, and it runs as root only if its
+// block devices only if it has a quorum disk, and it runs as root only if its
 // configuration requires that.
 func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 	const (
 		every  = "000001ffffffffff"
-		device = "[Service]\nDeviceAllow=%s rw\n"
+		device = "[Service]\nDeviceAllow=%s rw\nDeviceAllow=block-* rw\n"
 		asRoot = "[Service]\nUser=root\nGroup=root\nAmbientCapabilities=\n" +
 			"CapabilityBoundingSet=CAP_CHOWN CAP_FOWNER CAP_SYS_RESOURCE\nSystemCallFilter=@system-service\n"
 		programs  = asRoot + "DeviceAllow=block-* rw\n"
@@ -140,7 +140,7 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 		{"", "00000000fdecafff", asRoot}, // a container without CAP_NET_ADMIN
 		{"", "00000000fdecffff", ""},
 	} {
-		if got := runGenerator(t, c.conf, c.capabilities); got != c.want {
+		if got := runGenerator(t, "quorate-messagingd", c.conf, c.capabilities); got != c.want {
 			t.Errorf("%s\n%s: %q, want %q", c.conf, c.capabilities, got, c.want)
 		}
 	}

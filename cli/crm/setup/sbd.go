@@ -41,7 +41,7 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
 	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
-	restartLRM    = "\nsystemctl restart quorate-lrmd.service"
+	restartLRM    = "\nsystemctl daemon-reload\nsystemctl restart quorate-lrmd.service"
 )
 
 // SetSBD returns a plan that enables SBD on all nodes. If no disks are given, SBD uses only the
