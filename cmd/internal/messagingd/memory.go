@@ -6,7 +6,6 @@ package messagingd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"runtime/debug"
@@ -14,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/realtime"
 )
 
 // gcPercent is the garbage collection target if GOGC is not set. It is higher than Go's default, so
@@ -29,30 +30,16 @@ const (
 
 // lockMemory locks the daemon's pages in memory, because swapping them in could block on a hung
 // disk. It reports whether it succeeded.
-//
-// Pages are locked on first use, because the Go runtime never touches most of the memory that it
-// reserves. If the process has a limit on locked memory, nothing is locked, because reaching the
-// limit would crash the daemon.
 func lockMemory(log *slog.Logger) bool {
-	err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
-	if err == nil || canLockUnlimited() {
-		err = lockPages()
-	}
+	// If the limit cannot be raised, the daemon may still be exempt from it.
+	_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
+	err := realtime.LockMemory()
 	if err != nil {
 		log.Warn("cannot lock memory; cluster messages may be delayed if the machine runs low on memory",
-			"error", fmt.Errorf("mlockall: %w", err),
+			"error", err,
 			"remedy", "start the daemon through its systemd unit, which allows unlimited locked memory")
 	}
 	return err == nil
-}
-
-func lockPages() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }
-
-// canLockUnlimited reports whether this process is exempt from the limit on locked memory.
-func canLockUnlimited() bool {
-	var data [2]unix.CapUserData
-	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &data[0])
-	return err == nil && data[0].Effective&(1<<unix.CAP_IPC_LOCK) != 0
 }
 
 // releaseMemory returns memory to the operating system after a burst of messages. The
@@ -94,7 +81,7 @@ func releaseMemory(ctx context.Context, log *slog.Logger, locked bool) {
 		debug.FreeOSMemory()
 		cycles++ // count the garbage collection that FreeOSMemory ran
 		if locked {
-			err = errors.Join(err, lockPages())
+			err = errors.Join(err, realtime.LockMemory())
 		}
 		if err != nil {
 			log.Warn("cannot keep the daemon's memory locked; paging may delay cluster messages", "error", err)

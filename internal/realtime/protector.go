@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package realtime
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// checkInterval is how often the CPU time is compared with the budget.
+	checkInterval = 250 * time.Millisecond
+	// holdTime is how long the protection lasts after it was last renewed.
+	holdTime = time.Minute
+)
+
+// A Protector gives this process locked memory and real-time priority while a watchdog is in use.
+// If either is not permitted, it logs a warning and continues.
+type Protector struct {
+	log     *slog.Logger
+	renewed chan struct{}
+
+	// The remaining fields belong to the Protector's goroutine.
+	messagingd listener
+	raised     bool // the threads have real-time priority
+	fixed      bool // the priority cannot or must not be changed
+}
+
+// Start returns a Protector that does nothing until it is renewed, and a function that stops it.
+// The path of messagingd's socket identifies the process that this one must not outrank.
+func Start(log *slog.Logger, messagingSocket string) (p *Protector, stop func()) {
+	p = &Protector{log: log, renewed: make(chan struct{}, 1), messagingd: listener{socket: messagingSocket}}
+	p.fixed = policyOf(0) != unix.SCHED_NORMAL // The administrator has chosen a policy.
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for ctx.Err() == nil {
+			select {
+			case <-ctx.Done():
+			case <-p.renewed:
+				p.protect(ctx)
+			}
+		}
+	})
+	return p, func() {
+		cancel()
+		wg.Wait()
+	}
+}
+
+// Renew begins or extends the protection. Call it at each sign that a watchdog depends on this
+// process. It does not block.
+func (p *Protector) Renew() {
+	select {
+	case p.renewed <- struct{}{}:
+	default:
+	}
+}
+
+// protect protects the process until the renewals end.
+func (p *Protector) protect(ctx context.Context) {
+	lockOrWarn(p.log)
+	defer func() { _ = unix.Munlockall() }() // If this fails, the memory was not locked.
+	defer p.setPriority(false)
+	// Use a timer of the Go runtime, because it also wakes the thread that preempts a busy goroutine.
+	tick := time.NewTicker(checkInterval)
+	defer tick.Stop()
+	var b budget
+	checked, used := time.Now(), cpuTime()
+	for renewed := checked; checked.Sub(renewed) < holdTime; {
+		now, total := time.Now(), cpuTime()
+		allowed := b.charge(total-used, now.Sub(checked))
+		checked, used = now, total
+		p.setPriority(allowed && !p.fixed && !p.messagingd.couldBeStarved())
+		select {
+		case <-p.renewed:
+			renewed = now
+		default:
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+func (p *Protector) setPriority(raised bool) {
+	if raised == p.raised {
+		return
+	}
+	err := setRealTime(raised)
+	switch {
+	case err == nil:
+		p.raised = raised
+		p.log.Debug("changed the scheduling policy", "real_time", raised)
+	case raised:
+		_ = setRealTime(false) // Some threads may have been changed.
+		if p.fixed = errors.Is(err, unix.EPERM); p.fixed {
+			p.log.Warn("cannot enable real-time scheduling; the watchdog may reset this node if the machine is overloaded",
+				"error", err, "remedy", "start the daemon through its systemd unit")
+		}
+	}
+}
+
+// cpuTime returns the CPU time that this process has used, not counting its children.
+func cpuTime() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &t) // This clock always exists.
+	return time.Duration(t.Nano())
+}
+
+// A listener is the process that listens on a Unix socket.
+type listener struct {
+	socket string
+	pid    int // 0 if unknown
+}
+
+// couldBeStarved reports whether the process is running and would not outrank a protected process.
+func (l *listener) couldBeStarved() bool {
+	if l.pid == 0 {
+		l.pid = pidBehind(l.socket)
+	}
+	if l.pid == 0 {
+		return false
+	}
+	attr, err := unix.SchedGetAttr(l.pid, 0)
+	if err != nil {
+		l.pid = 0 // The process has exited. The next call looks for its successor.
+		return false
+	}
+	return attr.Priority <= priority
+}
+
+// pidBehind returns the ID of the process that listens on a socket, or 0 if there is none.
+func pidBehind(socket string) int {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return 0
+	}
+	defer func() { _ = unix.Close(fd) }()
+	if unix.Connect(fd, &unix.SockaddrUnix{Name: socket}) != nil {
+		return 0
+	}
+	cred, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
+	if err != nil {
+		return 0
+	}
+	return int(cred.Pid)
+}
