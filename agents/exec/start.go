@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/realtime"
 )
 
 const (
@@ -84,7 +85,7 @@ func start(c Command) (*streams, *os.Process, error) {
 }
 
 func (s *streams) startIn(dir string, c Command) (*os.Process, error) {
-	return os.StartProcess(c.Path, append([]string{c.Path}, c.Args...), &os.ProcAttr{
+	return realtime.StartProcess(c.Path, append([]string{c.Path}, c.Args...), &os.ProcAttr{
 		Dir: dir, Env: c.Env, Files: s.child[:],
 		Sys: &syscall.SysProcAttr{Setsid: true, Credential: c.User},
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/realtime"
 )
 
 // A subreaper may keep running across an upgrade, and the new release must still be able to find and signal
@@ -114,7 +115,7 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 	defer theirs.Close()
 	env := []string{cfg.Mark, resourceVariable + cfg.Resource, actionVariable + cfg.Action, "GOMAXPROCS=1"}
 	// This path names the running executable even after an upgrade has replaced its file.
-	p, err := os.StartProcess("/proc/self/exe", []string{subreaperName}, &os.ProcAttr{
+	p, err := realtime.StartProcess("/proc/self/exe", []string{subreaperName}, &os.ProcAttr{
 		Dir: "/", Env: env, Files: []*os.File{null, null, null, theirs},
 		Sys: &syscall.SysProcAttr{Setsid: true},
 	})

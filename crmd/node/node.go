@@ -28,6 +28,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
 	"github.com/quorate/quorate/internal/ipc/ping"
+	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/lrmd/classes"
 	lrmdclient "github.com/quorate/quorate/lrmd/client"
 	"github.com/quorate/quorate/lrmd/link"
@@ -93,6 +94,9 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	cfg.Fencer = &fencer.Fencer{Class: devices, Clock: env.Clock, Node: cfg.Core.Name}
 	cfg.Alert, cfg.Feed = below.executor.Alert, below.executor.Feed
 	cfg.Vouch = below.executor.Vouch
+	protector, unprotect := realtime.Start(env.Log, env.Paths.Socket("messagingd"))
+	defer unprotect()
+	onWatchdogUse(&cfg, protector.Renew)
 	cfg.Panic = func() error { return resetMachine(env.Paths.Root, devices) }
 	cfg.Remotes = remote.Host{
 		Name: cfg.Core.Name, Dialer: link.Dialer{Files: link.FilesOf(env.Paths, os.Getenv)}, Log: env.Log,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/agents/sbd"
+	"github.com/quorate/quorate/internal/paths"
 )
 
 // The other nodes assume that this node resets when the watchdog timeout has passed since the last feed. If
@@ -25,7 +26,7 @@ const (
 	// deadlineFile holds four numbers in nanoseconds: the time since boot at which the watchdog will expire,
 	// the watchdog timeout that the controller requested, the controller's deadline and the SBD watcher's
 	// deadline. If the last two are missing, both deadlines count as expired.
-	deadlineFile = "/run/quorate-watchdog-deadline"
+	deadlineFile = paths.WatchdogDeadline
 	// deviceHeadStart is how long after the deadline the executor waits before it resets the machine. The
 	// delay lets the watchdog device do so first.
 	deviceHeadStart = 10 * time.Millisecond

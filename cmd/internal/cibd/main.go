@@ -14,6 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/server"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/paths"
+	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/messaging/client"
 )
 
@@ -30,6 +32,9 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
 			return err
 		}
+		// The controller stops feeding the watchdog if this daemon stays unresponsive, as it does when it is paged out.
+		stop := realtime.LockWhileExists(env.Log, env.Paths.Abs(paths.WatchdogDeadline))
+		defer stop()
 		bus, err := client.Dial(env.Paths.Socket("messagingd"))
 		if err != nil {
 			return err

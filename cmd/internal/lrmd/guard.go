@@ -7,21 +7,30 @@ import (
 	"context"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/agents/sbd"
 	"github.com/quorate/quorate/internal/daemon"
+	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/lrmd/reset"
 )
 
 // startGuard starts the component that feeds the node's watchdog. If the node has SBD disks,
 // startGuard returns only once the disks are being monitored.
-func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
+func startGuard(ctx context.Context, env *daemon.Env, protector *realtime.Protector) (g *reset.Guard, stop func(), err error) {
 	dog := &reset.Watchdog{
 		Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock,
 		Record: env.Paths.Abs("/run/quorate-watchdog-device"),
 	}
 	dog.Inherit()
-	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End, Close: dog.Close}
+	feed := func(timeout time.Duration) (string, error) {
+		name, err := dog.Feed(timeout)
+		if err == nil && timeout > 0 {
+			protector.Renew()
+		}
+		return name, err
+	}
+	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: feed, End: dog.End, Close: dog.Close}
 	// Report startup progress to systemd, so that it extends the start timeout. Despite its name, env.Stopping works
 	// during startup too.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/daemon"
 	"github.com/quorate/quorate/internal/ipc"
+	"github.com/quorate/quorate/internal/realtime"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/alert"
 	"github.com/quorate/quorate/lrmd/classes"
@@ -39,7 +40,9 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			return err
 		}
 		syscall.Umask(lrmd.AgentUmask)
-		guard, unguard, err := startGuard(ctx, env)
+		protector, unprotect := realtime.Start(env.Log, env.Paths.Socket("messagingd"))
+		defer unprotect()
+		guard, unguard, err := startGuard(ctx, env, protector)
 		if err != nil {
 			return err
 		}

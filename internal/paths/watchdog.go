@@ -1,0 +1,7 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package paths
+
+// WatchdogDeadline is a file that exists while the executor keeps a watchdog armed.
+const WatchdogDeadline = "/run/quorate-watchdog-deadline"
