@@ -86,7 +86,7 @@ UNIT_SAFETY_TESTS = \
 	TestDaemonThatSurvivesItsInitScriptCausesFencing TestHeldUnitDoesNotUseUpAnotherStopTimeout \
 	TestInitScriptIsNotStoppedTwiceAtOnce TestLateUnitStopsAtPoweroff \
 	TestStopWaitsForIndirectlyStartedWorker TestInitScriptWithFixedPauseStopsInTime \
-	TestDaemonRunsItsStopCommandAfterShortReload TestUnitRunsOnceIfItsFinalTeardownFails \
+	TestDaemonRunsItsStopCommandAfterShortReload TestFailedStopOfInitScriptIsNoticed TestUnitRunsOnceIfItsFinalTeardownFails \
 	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety

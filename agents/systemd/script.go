@@ -46,7 +46,7 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 		deadline, _ := ctx.Deadline()
 		req.Timeout = min(req.Timeout, max(0, time.Until(deadline)).Truncate(time.Second)+time.Second)
 		err = c.superviseStop(ctx, name, func() bool {
-			if jobs.unfinished() == "" || !reportsStopped(req, run) {
+			if jobs.unfinished() == "" || !c.hasStoppedCleanly(ctx, name) || !reportsStopped(req, run) {
 				r = run(req)
 			}
 			return isSuccess(r)
@@ -61,6 +61,12 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	return r
+}
+
+// hasStoppedCleanly reports whether a unit is inactive. If its stop command had failed, it would be marked as failed.
+func (c *Class) hasStoppedCleanly(ctx context.Context, name string) bool {
+	u, err := c.mgr.unit(ctx, name)
+	return err == nil && u.active == "inactive"
 }
 
 // reportsStopped reports whether the status action of an init script says that its service is not running.

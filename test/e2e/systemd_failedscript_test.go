@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// The script's stop ends its daemon, but fails before it releases the address. The cluster must notice the failure even
+// if systemd ran that stop. An unrelated unit keeps the machine up for a while.
+func TestFailedStopOfInitScriptIsNoticed(t *testing.T) {
+	files := map[string]string{
+		"slow.service": "[Unit]\nBefore=quorate-messagingd.service\n" + idleService + "ExecStop=/bin/sleep 10\n",
+		"/etc/init.d/db": `#!/bin/sh
+case $1 in
+start) touch /run/db.up; ` + addAddressCommand + ` ;;
+status) [ -e /run/db.up ] || exit 3 ;;
+stop) rm -f /run/db.up; sleep 2; [ -e /run/db.stuck ] && exit 1; ` + deleteAddressCommand + `; exit 0 ;;
+esac
+`,
+	}
+	for _, command := range []string{"stop --no-block pacemaker", "poweroff"} {
+		t.Run(command, func(t *testing.T) {
+			c := clusterWithUnits(t, files)
+			c.run(c.Node(1), "systemctl", "start", "db", "slow")
+			c.startGroupOnNode1("lsb:db")
+			c.run(c.Node(1), "touch", "/run/db.stuck")
+			c.try(c.Node(1), strings.Fields("systemctl "+command)...)
+			c.awaitResourceOn("r0", c.Node(2))
+			time.Sleep(time.Second) // Give the test harness time to notice a duplicate address.
+			if len(c.Fence().Records()) == 0 {
+				t.Error("the resource moved without fencing although its stop failed")
+			}
+		})
+	}
+}
