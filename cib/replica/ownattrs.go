@@ -62,6 +62,15 @@ type attrHistory struct {
 	together    map[messaging.NodeID]uint64 // number of the latest separation up to which each node was in the group
 }
 
+// restore fills an empty history with the names from a snapshot. The daemon may have restarted during a split, and the
+// merge still has to remove the attributes that this node has deleted.
+func (h *attrHistory) restore(names []string) {
+	h.separations, h.names = 1, map[string]uint64{}
+	for _, name := range names {
+		h.names[name] = h.separations
+	}
+}
+
 // noteSeparation records the names of this node's current attributes. It is called when this
 // replica is separated from other members, because those members keep a copy of the attributes.
 func (c *Core) noteSeparation(members []messaging.MemberID) {

@@ -69,6 +69,7 @@ func Start(cfg Config) *Core {
 	default:
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
 		c.savedSection, c.savedFrom, c.savedNames = saved.Status.XML, saved.Section, saved.Had
+		c.had.restore(saved.Had)
 		if !saved.Interrupted {
 			c.continuity = continuous
 		}
