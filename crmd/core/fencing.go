@@ -38,6 +38,17 @@ func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wi
 	}
 }
 
+// noteSignOfLife records that a message from a node's controller has arrived, which shows that the node is not fenced.
+func (c *Core) noteSignOfLife(n *peer.Node) {
+	v := c.view
+	r := v.Record(n)
+	r.Heard()
+	v.Fences.Outdate(n.Name)
+	if v.HasCurrentQuorum() && c.node.Joined() && r.Working() && r.Boot() != "" {
+		v.Fences.NoteTargetAlive(n.Name)
+	}
+}
+
 func answerOf(r *wire.FenceRan) fencing.Answer {
 	return fencing.Answer{ID: r.ID, Op: r.Op, OK: r.OK, Why: r.Why, Cause: fencing.Cause(r.Cause), CutOff: r.CutOff}
 }

@@ -18,8 +18,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	if n == nil {
 		return // The sender has already left the group.
 	}
-	c.view.Record(n).Heard()
-	c.view.Fences.Outdate(n.Name)
+	c.noteSignOfLife(n)
 	c.recordSenderInfo(from, n, m)
 	switch {
 	case m.Vote != nil:

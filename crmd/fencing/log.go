@@ -60,6 +60,7 @@ type Attempt struct {
 	// Lag is an upper bound on how long the DC's message about this run waited before this node read it.
 	Lag time.Duration
 	// Outsider is set if this node was not a member of a partition with quorum when it read that message.
+	// [Log.NoteTargetAlive] can clear it.
 	Outsider bool
 }
 

@@ -28,6 +28,18 @@ func (l *Log) PredatesMissedQuorum(e Event) bool { return l.firstRunOf(e).predat
 // with quorum. Call it after [Log.PredatesMissedQuorum].
 func (l *Log) OrderedAsOutsider(e Event) bool { return l.firstRunOf(e).Outsider }
 
+// NoteTargetAlive records that a node has sent a message while both it and this node were members of a partition with
+// quorum. This node then knows the node's present boot, and no other partition can start resources without fencing this
+// node. The unanswered device runs against that node are therefore as reliable as if this node had been a member when
+// they were ordered. Whether the target has rebooted since the order is a separate question; see [Event.Back].
+func (l *Log) NoteTargetAlive(target string) {
+	for i := range l.attempts {
+		if a := &l.attempts[i]; a.answer == nil && strings.EqualFold(a.Target, target) {
+			a.Outsider = false
+		}
+	}
+}
+
 // firstRunOf returns the first device run that a successful fencing relies on, or the zero value if it is unknown. A
 // run is skipped if the same device later repeated the action successfully, as happens when a new DC restarts the
 // operation.
