@@ -3,7 +3,10 @@
 
 package sched_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // runningVM describes a resource that may migrate, runs on n1 and has been probed on n2.
 const runningVM = `node n2
@@ -23,6 +26,34 @@ func TestSourceOfFailedMigrationStopsBeforeTarget(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			requireOrder(t, graphFor(t, "node n1\n"+runningVM+history), "stop vm on n1", "stop vm on n2")
+		})
+	}
+}
+
+// The source of an unfinished migration has stopped the resource. The target must stop it too, although its history
+// has a migrate_from and a stop from an earlier migration between the same nodes.
+func TestEarlierMigrationDoesNotReplaceStopOnTarget(t *testing.T) {
+	const history = `option dc-version=2.1.5-quorate
+node n1
+node n2
+primitive vm meta.allow-migrate=true
+ran n2 vm migrate_from migrate_source=n1 migrate_target=n2 last-rc-change=100 transition-key=1:1:0:%[1]s
+ran n2 vm stop id=vm_last_0 last-rc-change=200 transition-key=1:2:0:%[1]s
+ran n1 vm migrate_to rc=%[3]d migrate_source=n1 migrate_target=n2 op-sequence=2 last-rc-change=300 transition-key=1:3:0:%[2]s
+ran n1 vm stop id=vm_last_0 last-rc-change=400 transition-key=1:4:0:%[2]s
+`
+	const firstDC, secondDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
+	for name, text := range map[string]string{
+		"failed":                     fmt.Sprintf(history, firstDC, firstDC, 1),
+		"failed under another DC":    fmt.Sprintf(history, firstDC, secondDC, 1),
+		"abandoned":                  fmt.Sprintf(history, firstDC, firstDC, 0),
+		"abandoned under another DC": fmt.Sprintf(history, firstDC, secondDC, 0),
+	} {
+		t.Run(name, func(t *testing.T) {
+			steps := runnableSteps(graphFor(t, text+"location ban vm n2 -INFINITY"))
+			if !hasStep(steps, "stop vm on n2") {
+				t.Errorf("want a stop on n2, got %q", steps)
+			}
 		})
 	}
 }

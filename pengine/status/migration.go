@@ -111,7 +111,10 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 // migration between the same nodes. Such an entry is ignored.
 func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, source, done)
-	if from == nil || h.changedAfter(source, h.xml) {
+	if from == nil || h.followsMigration(target, from) {
+		return nil
+	}
+	if h.changedAfter(source, h.xml) {
 		return from
 	}
 	if order, known := compareTransitions(from, h.xml); known {
@@ -130,6 +133,18 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	// since then, and the source has done nothing since its migrate_to. Treat the current migration
 	// as unfinished. At worst, that causes one extra stop.
 	return nil
+}
+
+// followsMigration reports whether this migrate_to is newer than the given migrate_from entry, which then belongs to
+// an earlier migration. Entries from different DCs are compared by timestamp. Clocks can differ, so the target must in
+// that case also have started, stopped or migrated the resource since its migrate_from. For compatibility, the result
+// is always false for an entry that comes from Pacemaker.
+func (h *entry) followsMigration(target string, from *etree.Element) bool {
+	if !h.isRecordedByQuorate() || sameTransition(from, h.xml) || NewerOp(from, h.xml) >= 0 {
+		return false
+	}
+	_, known := compareTransitions(from, h.xml)
+	return known || h.changedAfter(target, from)
 }
 
 // hasTargetActed reports whether the migration's target node has run an operation on the resource
