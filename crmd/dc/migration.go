@@ -107,11 +107,30 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		switch {
 		case !isLost(o.Source):
 			kept = append(kept, o)
+		case s.hasArrived(o):
+			// The migration is over. A former DC may have erased the source's record after a fencing.
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
 	}
 	s.MigrationOrders = kept
+}
+
+// hasArrived reports whether the target of a migration has recorded a successful migrate_from for it. The record must
+// come from the DC that ordered the migration, because only then can it be told from that of an earlier migration.
+func (s *nodeStates) hasArrived(o view.MigrationOrder) bool {
+	if s.Root == nil {
+		return false
+	}
+	target := cmp.Or(s.Remote(o.Target), attrs.NodeID(s.Root, o.Target))
+	record := document.ChildWith(s.HistoryOf(target, o.Resource), "lrm_rsc_op", "operation", "migrate_from")
+	if document.Get(record, "rc-code") != "0" || document.Get(record, "op-status") != "0" ||
+		document.Get(record, "migrate_source") != document.Get(s.NodeState(o.Source), "uname") {
+		return false
+	}
+	to, errTo := graph.ParseKey(o.Key)
+	from, errFrom := graph.ParseKey(document.Get(record, "transition-key"))
+	return errTo == nil && errFrom == nil && from.UUID == to.UUID && from.TransitionID >= to.TransitionID
 }
 
 // isAbsent reports whether no running controller is responsible for a node, and the DC is not waiting for one to

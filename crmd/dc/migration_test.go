@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -46,5 +47,35 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	_, after, deleted := strings.Cut(got, strings.TrimPrefix(view.HistoryPath("2", "vm"), "/cib"))
 	if !deleted || !strings.Contains(after, `unprobed_migrations=""`) {
 		t.Errorf("the next DC must delete the target's history and then the note, but writes:\n%s", got)
+	}
+}
+
+func TestOnlyItsOwnMigrateFromEndsAnOrderedMigration(t *testing.T) {
+	const (
+		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
+
+		states = `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` +
+			`<lrm_resource id="vm"><lrm_rsc_op id="vm_migrate_from_0" operation="migrate_from" op-status="0" ` +
+			`transition-key=%q migrate_source=%q rc-code=%q/></lrm_resource></lrm_resources></lrm></node_state>`
+	)
+	for name, c := range map[string]struct {
+		key, source, rc string
+		interrupted     bool
+	}{
+		"same transition":    {"2:5:0:" + dc, "node3", "0", false},
+		"later transition":   {"2:6:0:" + dc, "node3", "0", false},
+		"earlier transition": {"2:4:0:" + dc, "node3", "0", true},
+		"another DC":         {"2:5:0:" + otherDC, "node3", "0", true},
+		"another source":     {"2:5:0:" + dc, "node1", "0", true},
+		"failure":            {"2:5:0:" + dc, "node3", "1", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := controllerWith(t, fmt.Sprintf(states, c.key, c.source, c.rc)).states
+			s.MigrationOrders = []view.MigrationOrder{{Resource: "vm", Source: "3", Target: "node2", Key: "1:5:0:" + dc}}
+			s.takeMigrationOrders(func(string) bool { return true })
+			if got := len(s.migrations) > 0; got != c.interrupted {
+				t.Errorf("interrupted = %v, want %v", got, c.interrupted)
+			}
+		})
 	}
 }
