@@ -23,6 +23,8 @@ type Node struct {
 	strays  []string           // resources that may be active although the snapshot had no result for them
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
+	handovers map[string]handover // idle remote nodes whose connections are migrating away, by name
+
 	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
 
 	early         []deferredRun
@@ -62,6 +64,7 @@ type Node struct {
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
+	l.handovers = map[string]handover{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
 	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.

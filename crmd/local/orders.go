@@ -22,6 +22,7 @@ import (
 // OnInvoke executes an action that the DC has ordered for this node, or for a remote node whose connection runs here.
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	l.noteMigrationOrder(m)
+	l.noteConnectOrder(&m.Action)
 	if m.To != l.Cfg.Self {
 		return
 	}

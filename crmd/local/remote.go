@@ -82,6 +82,7 @@ func (l *Node) attach(name string, params map[string]string) *remote {
 	r.mayWriteHistory = func() bool { return r.live }
 	r.afterRecord = l.continueSelfStop
 	l.remotes[name] = r
+	delete(l.handovers, name)
 	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
 	l.setSilenceTimer(r, 0)
 	return r
@@ -206,8 +207,13 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 func (l *Node) detachBeforeAction(name, action string) {
 	r := l.remotes[name]
 	switch {
+	case r == nil && action == "stop":
+		l.abandonHandover(name)
 	case r == nil:
-	case action == "migrate_to", action == "stop" && l.heldElsewhere(r.name):
+	case action == "migrate_to":
+		l.beginHandover(r)
+		l.releaseRemote(name, "its connection moves")
+	case action == "stop" && l.heldElsewhere(r.name):
 		l.releaseRemote(name, "its connection moves")
 	case action == "stop":
 		clean, live := !r.leaving && l.keepsRemoteOnline(name), r.live
