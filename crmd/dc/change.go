@@ -233,6 +233,9 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 		t.abort(e.opKey + " failed")
 	} else if e.failed() {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, e.opKey+" failed")
+		if e.isProbe() {
+			t.failedProbes[failedProbe{node: e.uuid, resource: e.rsc, key: e.key.String()}] = t.Now.Mono
+		}
 	}
 	switch {
 	case !a.OfConnection() || a.Operation != "start" || e.failed():

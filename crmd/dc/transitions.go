@@ -60,6 +60,8 @@ type transitions struct {
 	failures map[string]int              // failure attributes that are being written
 	watched  func(attribute string) bool // reports whether decisions depend on an attribute; built on demand
 	backoff  backoff
+
+	failedProbes map[failedProbe]time.Duration // when the result of each recently failed probe arrived
 }
 
 // transitionCertifier is what [transitions] needs from the certifier.
@@ -118,6 +120,8 @@ func newTransitions(c *view.Cluster) *transitions {
 		removals: map[string]removal{},
 		failures: map[string]int{},
 		backoff:  backoff{},
+
+		failedProbes: map[failedProbe]time.Duration{},
 	}
 }
 

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// A probe's record carries the time at which the probe began, by the clock of its node. If that clock is behind the
+// DC's, a failed probe can be older than its failure-timeout when it arrives. The scheduler would repeat such a probe
+// forever and never recover the resource. The scheduler's input therefore dates the probe from its arrival.
+
+// A failedProbe identifies the records of a probe that this DC ordered and that has failed.
+type failedProbe struct {
+	node     string // node UUID
+	resource string
+	key      string // transition key
+}
+
+// recordsIn returns the probe's records in a CIB.
+func (p failedProbe) recordsIn(root *etree.Element) []*etree.Element {
+	state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.node)
+	rsc := document.ChildWith(document.At(state, "lrm", "lrm_resources"), "lrm_resource", "id", p.resource)
+	var records []*etree.Element
+	for record := range document.Children(rsc, "lrm_rsc_op") {
+		if document.Get(record, "transition-key") == p.key {
+			records = append(records, record)
+		}
+	}
+	return records
+}
+
+// withProbeArrivals returns the CIB to pass to the scheduler. If any failed probes had expired when they arrived, the
+// result is a copy in which they have the time of their arrival.
+func (t *transitions) withProbeArrivals(root *etree.Element) *etree.Element {
+	maps.DeleteFunc(t.failedProbes, func(p failedProbe, at time.Duration) bool { return !t.expiredEarly(p, t.Now.Mono-at) })
+	if len(t.failedProbes) == 0 {
+		return root
+	}
+	root = document.Clone(root)
+	for p, at := range t.failedProbes {
+		for _, record := range p.recordsIn(root) {
+			document.Set(record, "last-rc-change", strconv.FormatInt(t.Now.Wall.Add(at-t.Now.Mono).Unix(), 10))
+		}
+	}
+	return root
+}
+
+// expiredEarly reports whether a failed probe has expired according to its record, although its age is less than the
+// failure-timeout. The age is the time since the result arrived.
+func (t *transitions) expiredEarly(p failedProbe, age time.Duration) bool {
+	records, c := p.recordsIn(t.Root), t.certifier.clusterState()
+	if len(records) == 0 || c == nil {
+		return false
+	}
+	r := c.FindResource(status.StripInstance(p.resource), status.MatchBasename)
+	began, ok := value.Int(document.Get(records[0], "last-rc-change"))
+	if r == nil || !ok {
+		return false
+	}
+	timeout := time.Duration(r.FailureTimeoutMS) * time.Millisecond
+	return age < timeout && t.Now.Wall.Sub(time.Unix(began, 0)) >= timeout
+}
