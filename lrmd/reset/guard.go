@@ -67,6 +67,7 @@ type Guard struct {
 	claims       claims        // guarded by mu
 	refusal      refusal       // guarded by mu
 	deadline     time.Duration // guarded by mu; when the watchdog is due, or 0
+	lastDeadline time.Duration // guarded by mu; like deadline, but kept when a feed fails
 	name         string        // guarded by mu; name of the watchdog
 	watcher      *sbd.Watcher  // guarded by mu; nil unless disks are being monitored
 	settings     sbd.Settings  // guarded by mu
@@ -128,7 +129,7 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	g.deadline = 0 // A device that refuses a timeout is disarmed.
 	if g.name, err = g.Watchdog(timeout); err == nil && timeout > 0 {
-		g.deadline = now + timeout
+		g.deadline, g.lastDeadline = now+timeout, now+timeout
 	}
 	return err
 }
@@ -152,7 +153,13 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 			return "", g.applyLocked(s.Sound)
 		}
 	}
-	return g.watcherOfLocked(s.Slot), errors.Join(err, g.applyLocked(s.Sound))
+	feedErr := g.applyLocked(s.Sound)
+	if feedErr != nil && !s.Left && g.Clock.Now() > g.lastDeadline {
+		// A working watchdog would have reset the machine by now. The controller ignores an answer that has an error,
+		// so the error is left for [Guard.step] to log.
+		return "", nil
+	}
+	return g.watcherOfLocked(s.Slot), errors.Join(err, feedErr)
 }
 
 // becomeReliableLocked saves the SBD watcher's state and reports whether that succeeded. If it failed, the cluster
