@@ -142,6 +142,15 @@ type Slot struct {
 	stamp uint64
 }
 
+// maxStampSpread exceeds the number of messages that one [Sender] can write.
+const maxStampSpread = 1 << 20
+
+// isSameDelivery reports whether one [Sender] wrote both messages. A Sender numbers its messages consecutively, starting
+// from a random stamp.
+func (s Slot) isSameDelivery(other Slot) bool {
+	return s.stamp != 0 && other.stamp != 0 && s.From == other.From && min(s.stamp-other.stamp, other.stamp-s.stamp) < maxStampSpread
+}
+
 // A Table holds the header and the slots that were read from an SBD disk.
 type Table struct {
 	Header Header
@@ -197,6 +206,11 @@ func (t Table) Find(node string) int {
 	return slices.IndexFunc(t.Slots, func(s Slot) bool { return s.Used && strings.EqualFold(s.Node, node) })
 }
 
+// FindFreed returns the index of a slot that a node has freed with [Table.Free], or -1 if there is none.
+func (t Table) FindFreed(node string) int {
+	return slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used && strings.EqualFold(s.Node, node) })
+}
+
 // A Write is data to write to a disk. Data consists of whole sectors, and Offset is in
 // bytes from the start of the header.
 type Write struct {
@@ -204,10 +218,16 @@ type Write struct {
 	Data   []byte
 }
 
-// Claim returns a disk write that assigns the first free slot to a node and clears the
-// slot's mailbox.
+// Claim returns a disk write that assigns a free slot to a node and clears the slot's mailbox. It prefers the slot that
+// the node has freed, and takes one that another node has freed only if the disk is otherwise full.
 func (t Table) Claim(node string) (*Write, error) {
-	free := slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used })
+	free := t.FindFreed(node)
+	if free < 0 {
+		free = slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used && s.Node == "" })
+	}
+	if free < 0 {
+		free = slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used })
+	}
 	if free < 0 {
 		return nil, fmt.Errorf("all %d slots on the SBD disk are taken; format the disk again to free the slots of former nodes",
 			len(t.Slots))
@@ -218,9 +238,12 @@ func (t Table) Claim(node string) (*Write, error) {
 	return w, nil
 }
 
-// Free returns a disk write that frees the slot with the given index.
+// Free returns a disk write that frees the slot with the given index. The node's name stays in the slot, to show that
+// the node may be running without watching it. Older releases and the sbd program ignore the name of a free slot.
 func (t Table) Free(slot int) *Write {
-	return &Write{Size(slot, t.Header.SectorSize), make([]byte, t.Header.SectorSize)}
+	w := &Write{Size(slot, t.Header.SectorSize), make([]byte, t.Header.SectorSize)}
+	copy(w.Data[1:1+maxName], t.Slots[slot].Node)
+	return w
 }
 
 func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Write {

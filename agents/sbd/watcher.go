@@ -53,10 +53,11 @@ type diskState struct {
 	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
 	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
 	// seenEmpty is set once the mailbox has been seen empty since startup, or once this Watcher has claimed the slot.
-	// Any poison pill that is found after that is new and must be obeyed.
+	// Any poison pill that is found after that is new and must be obeyed, unless [Watcher.isLate] recognizes it.
 	seenEmpty  bool
 	stale      Slot
 	staleSince time.Duration
+	lastStale  Slot // like stale, but kept after the poison pill has been cleared
 }
 
 // An Order tells a node whether to feed its watchdog or to fence itself.
@@ -214,17 +215,25 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 	slot := r.Slots[at]
 	d.feedUntil = 0
 	switch {
-	case d.seenEmpty:
+	case d.seenEmpty && !w.isLate(slot):
 		w.end = Order{End: slot.Message, Why: fmt.Sprintf("%s from %s on %s", slot.Message, slot.From, w.settings.Devices[r.Disk])}
 		return nil, errors.New(w.end.Why)
 	case w.settings.CleanStart && !w.started:
 		return nil, ErrUnclean
 	case slot != d.stale:
-		d.stale, d.staleSince = slot, r.Ended
+		d.stale, d.staleSince, d.lastStale = slot, r.Ended, slot
 	case r.Began >= d.staleSince+w.timeouts.MsgWait+senderGrace:
 		return r.messageWrite(at, Clear, "", 0), errStale
 	}
 	return nil, errStale
+}
+
+// isLate reports whether a poison pill belongs to a fencing that began before this node started. A fencing needs only a
+// majority of the disks, so a stalled write can reach the last disk after the node has rebooted and rejoined.
+//
+// It is safe not to obey such a pill, because a disk with any pill does not count toward feeding the watchdog.
+func (w *Watcher) isLate(pill Slot) bool {
+	return slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
 }
 
 // The Order method returns the action that the node must take now. The argument healthy is true if the cluster has

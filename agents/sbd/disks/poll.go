@@ -146,7 +146,8 @@ func Vacate(ctx context.Context, c clock.Clock, devices []string, node string) e
 	return sbd.Describe(devices, faults)
 }
 
-// Allocate assigns a slot on a disk to a node, unless the node already has one.
+// Allocate assigns a slot on a disk to a node, unless the node already has one. It refuses a node that has freed its
+// slot, because a poison pill would then count as delivered although nothing reads it.
 func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 	if err := sbd.CheckName(node); err != nil {
 		return err
@@ -155,6 +156,10 @@ func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 		t, err := readTable(path, sbd.MaxSlots)
 		if err = cmp.Or(err, t.Header.Check(), ctx.Err()); err != nil || t.Find(node) >= 0 {
 			return err
+		}
+		if t.FindFreed(node) >= 0 {
+			return fmt.Errorf("%s has freed its slot and may be running resources without watching this disk; "+
+				"start or restart the cluster on that node, and it will allocate the slot itself", node)
 		}
 		claim, err := t.Claim(node)
 		if err != nil {

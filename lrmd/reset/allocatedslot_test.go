@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+// A node stops its stack with active resources and frees its slot. Nothing watches a slot that an administrator then
+// allocates for the node, so a poison pill in that slot must not count as delivered.
+func TestPoisonPillFailsIfSlotWasAllocatedForDetachedNode(t *testing.T) {
+	for name, allocates := range map[string]bool{"slot stays free": false, "slot is allocated": true} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, func(m *machine) {
+				m.detach()
+				m.stop()
+				m.stop = func() {}
+				if allocates {
+					_ = disks.Allocate(m.t.Context(), clock.Runtime(), m.disk(), "one") // A refusal is safe.
+				}
+				if m.sendPill() == nil && m.ended.Load() == nil {
+					m.t.Error("the poison pill counts as delivered, but the node still runs its resources")
+				}
+			})
+		})
+	}
+}
