@@ -208,6 +208,9 @@ func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
 		return &cib.Error{Code: cib.CodeOld, Op: cib.OpModify, Msg: "The update comes from a node that is not the DC"}
 	}
 	timers, err := c.table.Take(c.root, up)
+	if err == nil {
+		c.countUpdate(from, up)
+	}
 	if from == c.self {
 		for _, t := range timers {
 			c.act(&StartTimer{Name: t.Name, After: t.After})

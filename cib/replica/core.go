@@ -71,6 +71,7 @@ type membership struct {
 	syncedSize int         // number of members at the latest synchronization
 	splitAt    cib.Version // version at the latest synchronization, or when members last left
 	had        attrHistory
+	revisions  revisions
 	// The minority flag is set if the group split and this replica is in the smaller part. The next
 	// synchronization clears the flag.
 	minority bool

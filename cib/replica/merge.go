@@ -33,6 +33,7 @@ func (c *Core) installMerged(ch choice) {
 		status.Done.dropConfigWrites()
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
+	c.revisions = status.Revisions
 	own := c.grants
 	// Every ticket grant needs a unique name, but an older release sends its grants without names. Derive the missing
 	// names from the tag that identifies the current group, so that these grants are not mistaken for earlier,

@@ -157,6 +157,8 @@ type statusPart struct {
 	Done    *resultCacheWire         `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
 	Doubts  doubts                   `codec:"u,omitempty"`
+	// Revisions covers all nodes. In a snapshot, it covers only the local node.
+	Revisions revisions `codec:"v,omitempty"`
 	// Config is the digest of the configuration to which the results in Done refer.
 	Config string `codec:"c,omitempty"`
 }

@@ -23,7 +23,8 @@ const (
 	maxOwnNames = 10_000
 )
 
-// ownAttrs holds the transient attributes of a member's own node. The member's values take precedence in a merge.
+// ownAttrs holds the transient attributes of a member's own node. The member's values take precedence in a merge,
+// unless it has missed an update; see [revision].
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
@@ -32,6 +33,8 @@ type ownAttrs struct {
 	// deleted the attribute.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
+	// Revisions describes the latest updates that State includes, by attribute name.
+	Revisions map[string]revision `codec:"v,omitempty"`
 	// Saved is set if State comes from the snapshot that the member saved before it restarted. The running
 	// members may have newer values, so State is then used only if the cluster has lost the node's
 	// attributes.
@@ -133,6 +136,7 @@ func (c *Core) ownAttrs() *ownAttrs {
 		own = collectAttrs(c.node, nodeState(c.root, c.node), entries)
 		own.Had = c.hadAttrs()
 	}
+	own.Revisions = c.revisions.of(c.node)
 	if size := len(encode(&own)); size > maxOwnBytes {
 		c.notice(1, "this node's attributes exceed the size limit, so they cannot be restored when partitions merge",
 			"bytes", size, "limit", maxOwnBytes)
@@ -149,6 +153,7 @@ func (c *Core) attrsOfMembers(members []messaging.MemberID) []ownAttrs {
 	entries, size := c.table.Entries(), 0
 	for _, m := range members {
 		own := collectAttrs(m.Node, nodeState(c.root, m.Node), entries)
+		own.Revisions = c.revisions.of(m.Node)
 		if size += len(encode(&own)); size > maxOwnBytes {
 			break
 		}
@@ -246,7 +251,8 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true
 		}
-		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had) || changed
+		missed := c.mergeRevisions(m.Node, st.Own.Revisions, state)
+		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had, missed) || changed
 	}
 	return changed
 }
@@ -302,8 +308,9 @@ func dropKnownAttrs(saved, present *etree.Element) {
 
 // mergeOwnAttrs copies the attributes that a node reported for itself into its node_state element.
 // It removes the attributes that the node has deleted, and keeps those that other nodes added in
-// the meantime. It reports whether the element changed.
-func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
+// the meantime. It leaves the attributes alone whose updates the node has missed. It reports whether the element changed.
+func mergeOwnAttrs(state, own *etree.Element, had, missed []string) bool {
+	isKept := func(name string) bool { return isSetByCluster(name) || slices.Contains(missed, name) }
 	values := map[string]string{}
 	for nv := range document.All(own, "nvpair") {
 		values[document.Get(nv, "name")] = document.Get(nv, "value")
@@ -316,7 +323,7 @@ func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 			_, hadIt := slices.BinarySearch(had, name)
 			present[name] = true
 			switch {
-			case isSetByCluster(name):
+			case isKept(name):
 			case has && value != document.Get(nv, "value"):
 				document.Set(nv, "value", value)
 				changed = true
@@ -329,7 +336,7 @@ func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 	usedIDs := document.NewIndex(state)
 	for set := range document.Children(own, "") {
 		for nv := range document.Children(set, "nvpair") {
-			if name := document.Get(nv, "name"); !present[name] && !isSetByCluster(name) {
+			if name := document.Get(nv, "name"); !present[name] && !isKept(name) {
 				into, restored := findOrAddChild(findOrAddChild(state, own), set), document.Clone(nv)
 				if id := document.ID(nv); usedIDs[id] != nil {
 					document.Set(restored, "id", attrs.UnusedID(into, id))

@@ -4,6 +4,7 @@
 package replica
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -70,6 +71,7 @@ func Start(cfg Config) *Core {
 		c.resume, c.former = &saved, formerGrants{saved.Status.Grants, otherStatus}
 		c.savedSection, c.savedFrom, c.savedNames = saved.Status.XML, saved.Section, saved.Had
 		c.had.restore(saved.Had)
+		c.revisions = saved.Status.Revisions
 		if !saved.Interrupted {
 			c.continuity = continuous
 		}
@@ -113,6 +115,7 @@ func (c *Core) Snapshot() *Snapshot {
 		Had:     slices.Sorted(maps.Keys(c.had.names)),
 		Status:  statusPart{Entries: c.table.Entries(), Dampen: c.table.Dampening(), Grants: c.grants, Doubts: c.doubts},
 	}
+	saved.Status.Revisions = revisions{fmt.Sprint(c.node): c.revisions.of(c.node)}
 	saved.Interrupted = c.continuity != continuous
 	return &Snapshot{saved: saved, status: document.Child(c.root, "status"), group: c.group}
 }

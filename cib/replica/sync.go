@@ -177,6 +177,7 @@ func (c *Core) tryChoose() {
 	c.sync.voters, c.sync.chosen, c.sync.ticks = voters, &ch, 0
 	if len(voters) == len(c.members) && c.allStatesEqual() {
 		c.adoptRecord(ch)
+		c.adoptOwnRevisions()
 		c.finishSync()
 		return
 	}
@@ -298,7 +299,7 @@ func (c *Core) sendParts(ch choice) {
 			sp.XML = document.Compact(st)
 		}
 		if c.hasTerms() {
-			sp.Config = configDigest(c.root)
+			sp.Config, sp.Revisions = configDigest(c.root), c.revisions
 		}
 		if c.hasTerms() && c.sync.states[c.self].Resumed {
 			sp = c.resume.Status
@@ -355,6 +356,9 @@ func (c *Core) finishSync() {
 	}
 	c.reportDroppedGrants(c.former.grants, c.former.reason)
 	c.resume, c.former, c.record.Granted = nil, formerGrants{}, c.grants
+	if c.savedSection != nil {
+		c.noteAttrNames(c.had.separations) // Absent members still have the attributes from before the restart.
+	}
 	c.savedSection = nil
 	if c.record.mark() != c.mark {
 		c.persist()

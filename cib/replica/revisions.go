@@ -1,0 +1,109 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/messaging"
+)
+
+// In a merge, a node's own copy of its transient attributes normally wins. That would undo an update that was made
+// from another node while this node's replica was away. The replicas therefore count the updates of each attribute, so
+// that a merge can tell when the node has missed one.
+
+// maxRevisions limits the number of revisions for each node. At the limit, the node's revisions start over.
+const maxRevisions = 1000
+
+// A revision describes the latest update of one transient attribute. No field may be omitted when it is empty,
+// because the decoder reuses one value for all entries of a map.
+type revision struct {
+	// Origin identifies the first update that was counted. Counts with different origins cannot be compared.
+	Origin  string `codec:"o"`
+	Count   uint64 `codec:"c"`
+	ByPeer  bool   `codec:"p"` // the update came from a client on another node
+	Deleted bool   `codec:"d"`
+}
+
+// supersedes reports whether r is an update from another node that the attribute's own node has missed. The argument
+// is that node's revision, or the zero value if it has none.
+func (r revision) supersedes(own revision) bool {
+	return r.ByPeer && r.Count > own.Count && (own.Count == 0 || own.Origin == r.Origin)
+}
+
+// revisions holds the revisions of transient attributes, by node ID and then by attribute name.
+type revisions map[string]map[string]revision
+
+// of returns a copy of one node's revisions.
+func (r revisions) of(node messaging.NodeID) map[string]revision {
+	return maps.Clone(r[fmt.Sprint(node)])
+}
+
+func (r *revisions) set(node, name string, rev revision) {
+	if *r == nil {
+		*r = revisions{}
+	}
+	if (*r)[node] == nil {
+		(*r)[node] = map[string]revision{}
+	}
+	(*r)[node][name] = rev
+}
+
+// countUpdate records an attribute update that the table has accepted.
+func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
+	if !c.hasTerms() || up.Pattern || up.DampenOnly || up.Private || isSetByCluster(up.Name) {
+		return
+	}
+	rev, known := c.revisions[up.NodeID][up.Name]
+	if !known {
+		rev.Origin = shortHash(c.group, c.applied)
+		if len(c.revisions[up.NodeID]) >= maxRevisions {
+			delete(c.revisions, up.NodeID)
+		}
+	}
+	rev.Count++
+	// The DC's conditional updates assume that an absent node is down, so they must not outlast the node's return.
+	rev.ByPeer = up.NodeID != fmt.Sprint(from.Node) && up.IfDC == ""
+	rev.Deleted = up.Delete
+	c.revisions.set(up.NodeID, up.Name, rev)
+}
+
+// mergeRevisions merges the revisions that a node has reported into those of the chosen status section. It returns the
+// names of the attributes whose latest update the node has missed. The argument state is the node's element in the
+// chosen section. An update does not count if the attribute has since been erased from that element.
+func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
+	present := map[string]bool{}
+	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
+		present[document.Get(nv, "name")] = true
+	}
+	id := fmt.Sprint(node)
+	for name, rev := range c.revisions[id] {
+		if rev.supersedes(own[name]) && present[name] != rev.Deleted {
+			missed = append(missed, name)
+		}
+	}
+	for name, rev := range own {
+		if !slices.Contains(missed, name) {
+			c.revisions.set(id, name, rev)
+		}
+	}
+	return missed
+}
+
+// adoptOwnRevisions makes the members agree on the revisions when their documents are equal and nothing is merged. The
+// counts can still differ, because an update need not change the document.
+func (c *Core) adoptOwnRevisions() {
+	for m, st := range c.sync.states {
+		if st.Own != nil {
+			delete(c.revisions, fmt.Sprint(m.Node))
+			c.mergeRevisions(m.Node, st.Own.Revisions, nil)
+		}
+	}
+}

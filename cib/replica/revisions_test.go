@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// An attribute is updated during a split, by its own node, from the majority, or both. An empty value is a deletion.
+func TestMergeKeepsAttributeUpdateThatItsNodeMissed(t *testing.T) {
+	for name, tc := range map[string]struct {
+		own, peer []string
+		want      string
+	}{
+		"nobody changes it":   {want: "old"},
+		"the node changes it": {own: []string{"own"}, want: "own"},
+		"the node deletes it": {own: []string{""}},
+		"a peer changes it":   {peer: []string{"peer"}, want: "peer"},
+		"a peer deletes it":   {peer: []string{""}},
+		"both change it":      {own: []string{"own"}, peer: []string{"peer"}, want: "own"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRunningCluster(t, 3, nil)
+			w.quiet = true
+			n, peer := w.nodes[2], w.nodes[0]
+			w.setAttrOf(peer, n, "site", "old")
+			w.drain()
+			w.isolate(n)
+			w.drain()
+			for _, value := range tc.own {
+				w.setAttrOf(n, n, "site", value)
+			}
+			for _, value := range tc.peer {
+				w.setAttrOf(peer, n, "site", value)
+			}
+			w.drain()
+			w.healAndDrain()
+			for _, reader := range w.nodes {
+				if got := attrOf(reader, n, "site"); got != tc.want {
+					t.Errorf("node%d has the value %q, want %q", reader.id, got, tc.want)
+				}
+			}
+		})
+	}
+}
+
+func TestRevisionsSurviveEncoding(t *testing.T) {
+	want := revisions{
+		"1": {"a": {Origin: "x", Count: 2, ByPeer: true}, "b": {Origin: "y", Count: 1, Deleted: true}},
+		"2": {"c": {Origin: "z", Count: 3}},
+	}
+	var got revisions
+	if err := decode(encode(want), &got); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -1,0 +1,95 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// restartCIBAroundOutage starts the stopped CIB daemon of node3 before, during or after a network outage.
+func (c *cluster) restartCIBAroundOutage(when string, whileSplit func()) {
+	if when == "before" {
+		c.startDaemons(3, "cibd")
+		c.pause(2 * time.Second)
+	}
+	c.splitAll()
+	if when == "during" {
+		c.startDaemons(3, "cibd")
+	}
+	c.pause(5 * time.Second)
+	whileSplit()
+	c.mergeAll()
+	if when == "after" {
+		c.startDaemons(3, "cibd")
+	}
+}
+
+// A standby ends while the node's CIB daemon is down. The daemon's snapshot must not bring the standby back.
+func TestIsolatedRestartDoesNotRestoreEndedStandby(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"freeze", "stop"} {
+		for _, when := range []string{"before", "during"} {
+			t.Run(policy+" "+when, func(t *testing.T) {
+				c := clusterWithAttributes(t, 3, "cibd")
+				c.loadConfig(1, "property no-quorum-policy="+policy)
+				c.run(1, "crm_attribute -N node3 -l reboot -n standby -v on")
+				c.awaitText("actions.log", "stop node3")
+				c.awaitIdle(1)
+				c.signal(3, "cibd", syscall.SIGTERM)
+				c.run(1, "crm_attribute -N node3 -l reboot -n standby -v off")
+				c.awaitText("actions.log", "start node3")
+				c.write("actions.log", 0o644, "")
+				c.restartCIBAroundOutage(when, func() {})
+				c.wantInstances(3)
+				if out := c.run(1, "attrd_updater -Q -N node3 -n standby"); !strings.Contains(out, `value="off"`) {
+					t.Errorf("the standby is back: %s", out)
+				}
+				// A node that is isolated before it has learned of the change acts on the old value until the merge.
+				if policy == "freeze" && when == "before" {
+					c.wantNoInstanceStopped()
+				}
+			})
+		}
+	}
+}
+
+// A CIB daemon that was down when the network failed must still report its later deletions in the merge.
+func TestAttributeDeletedAfterIsolatedRestartStaysDeleted(t *testing.T) {
+	t.Parallel()
+	for _, when := range []string{"before", "during"} {
+		t.Run(when, func(t *testing.T) {
+			c := clusterWithAttributes(t, 3, "cibd")
+			c.loadConfig(1, "location healthy all rule -inf: defined broken")
+			c.run(3, "attrd_updater -n broken -U 1")
+			c.awaitText("actions.log", "stop node3")
+			c.signal(3, "cibd", syscall.SIGTERM)
+			c.restartCIBAroundOutage(when, func() { c.run(3, "attrd_updater -n broken -D") })
+			c.wantInstances(3)
+			if strings.Contains(c.run(1, "cibadmin -Q -o status"), "broken") {
+				t.Error("the deleted attribute is back")
+			}
+		})
+	}
+}
+
+// Maintenance begins while a node's CIB daemon is down. The configuration on that node's disk must not end it.
+func TestIsolatedRestartKeepsMaintenanceMode(t *testing.T) {
+	t.Parallel()
+	for _, when := range []string{"before", "after"} {
+		t.Run(when, func(t *testing.T) {
+			c := clusterWithAttributes(t, 3, "cibd")
+			c.loadConfig(1, "property no-quorum-policy=stop")
+			c.awaitIdle(1)
+			c.signal(3, "cibd", syscall.SIGTERM)
+			c.run(1, "crm_attribute -n maintenance-mode -v true")
+			c.pause(2 * time.Second)
+			c.restartCIBAroundOutage(when, func() {})
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}

@@ -1,0 +1,145 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// clusterWithTicket returns two nodes with a running service that needs the ticket "site".
+func clusterWithTicket(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster(t, 2)
+	c.start(1, 2)
+	c.awaitOnline(1, 2)
+	c.loadConfig(1, fenceDevice+service+"\nrsc_ticket needs site: svc loss-policy=stop")
+	c.run(1, "crm_ticket --ticket site --grant --force")
+	c.awaitService(1, 2)
+	c.awaitIdle(1)
+	c.write("actions.log", 0o644, "")
+	return c
+}
+
+// wantTicket checks that the ticket stays granted and its service keeps running.
+func (c *cluster) wantTicket() {
+	c.t.Helper()
+	c.pause(15 * time.Second)
+	c.wantNoInstanceStopped()
+	if out, _ := c.try(1, "crm_ticket --ticket site --get-attr granted"); out != "true\n" || c.fencings() > 0 {
+		c.t.Errorf("%d fencings, and the ticket has granted=%q", c.fencings(), out)
+	}
+}
+
+// A node whose CIB daemon keeps running must keep its attributes, even if its controller misses a merge.
+func TestAttributesSurviveMergeWhileControllerIsAway(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "outage"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			if fault == "outage" {
+				c.splitAll()
+			}
+			c.signalProcesses(3, "crmd", syscall.SIGSTOP)
+			if fault == "outage" {
+				c.mergeAll()
+			}
+			c.pause(5 * time.Second)
+			c.signalProcesses(3, "crmd", syscall.SIGCONT)
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// A replica that has fallen behind must not overwrite newer attribute values when it rejoins the group.
+func TestLaggingReplicaDoesNotRestoreEndedStandby(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "messagingd"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.run(1, "crm_attribute -N node3 -l reboot -n standby -v on")
+			c.awaitText("actions.log", "stop node3")
+			c.awaitIdle(1)
+			c.signalProcesses(3, "cibd", syscall.SIGSTOP)
+			if fault == "messagingd" {
+				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
+			}
+			c.pause(2 * time.Second)
+			c.run(1, "crm_attribute -N node3 -l reboot -n standby -v off")
+			c.awaitText("actions.log", "start node3")
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "cibd", syscall.SIGCONT)
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// A node keeps its attributes if its controller crashes during a network outage and restarts after the merge.
+func TestAttributesSurviveControllerCrashDuringOutage(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "outage"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithAttributes(t, 3, "crmd")
+			if fault == "outage" {
+				c.splitAll()
+				c.pause(4 * time.Second)
+			}
+			supervisor := c.running[supervisor{3, "crmd"}].Process
+			c.check(supervisor.Signal(syscall.SIGSTOP))
+			c.signalProcesses(3, "crmd", syscall.SIGKILL)
+			if fault == "outage" {
+				c.mergeAll()
+			}
+			c.pause(time.Second)
+			c.check(supervisor.Signal(syscall.SIGCONT))
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// A CIB daemon that hangs through a merge must not make the other nodes stop their resources.
+func TestHangingReplicaInMergeSparesOtherNodes(t *testing.T) {
+	c := clusterWithAttributes(t, 0, "")
+	c.splitAll()
+	c.pause(2 * time.Second)
+	c.signalProcesses(3, "cibd", syscall.SIGSTOP)
+	c.mergeAll()
+	c.pause(40 * time.Second)
+	c.run(1, "crm_attribute -n batch-limit -v 10")
+	if actions := c.read("actions.log"); strings.Contains(actions, "stop node1") || strings.Contains(actions, "stop node2") {
+		t.Errorf("a healthy instance was stopped:\n%s", actions)
+	}
+}
+
+// The status section must survive if every node's messaging daemon crashes, because the CIB daemons keep running.
+func TestTicketSurvivesCrashOfBothMessagingDaemons(t *testing.T) {
+	c := clusterWithTicket(t)
+	c.signalProcesses(1, "messagingd", syscall.SIGKILL)
+	c.signalProcesses(2, "messagingd", syscall.SIGKILL)
+	c.wantTicket()
+}
+
+// An attribute update that is acknowledged while the node's messaging daemon restarts must stay in effect.
+func TestAttributeUpdateSurvivesMessagingRestart(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "messagingd"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.run(1, "attrd_updater -N node3 -n site -U old")
+			if fault == "messagingd" {
+				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
+			}
+			c.run(1, "attrd_updater -N node3 -n site -U new")
+			c.pause(4 * time.Second)
+			if out := c.run(1, "attrd_updater -Q -N node3 -n site"); !strings.Contains(out, `value="new"`) {
+				t.Errorf("the update was undone: %s", out)
+			}
+		})
+	}
+}
