@@ -196,6 +196,9 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	if !known && v.Member != (messaging.MemberID{}) {
 		c.node.GroupJoined()
 	}
+	if known && !had && q.Quorate && len(entered) > 0 {
+		v.QuorumByMerge = nodes.MarkAt(v.Now.Mono)
+	}
 	if had && !q.Quorate {
 		c.node.QuorumLost()
 	}

@@ -109,6 +109,8 @@ func (t *transitions) blockedBy() string {
 		return "waiting for a controller to restart"
 	case isolationWaitLeft(t.Cluster) > 0:
 		return "an isolated node may still be stopping its resources"
+	case mergeWaitLeft(t.Cluster) > 0:
+		return "waiting for the remaining nodes to return after an outage"
 	case t.startupWaitLeft() > 0:
 		return "nodes are still starting"
 	case isQuorumBehind(t.Cluster):
@@ -188,7 +190,8 @@ func (t *transitions) setHoldTimer() {
 		return
 	}
 	// Several delays may apply. Wait until the longest one has ended.
-	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationWaitLeft(t.Cluster), t.CIBWaitLeft())
+	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationWaitLeft(t.Cluster),
+		mergeWaitLeft(t.Cluster), t.CIBWaitLeft())
 	if t.run != nil {
 		wait = max(wait, t.since+replanAfter-t.Now.Mono)
 	}

@@ -4,6 +4,7 @@
 package dc
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -83,6 +84,23 @@ func graceLeft(v *view.Cluster) time.Duration {
 	var left time.Duration
 	for _, r := range v.Nodes.All() {
 		left = max(left, r.GraceLeft(v.Now.Mono, v.Cfg.Grace))
+	}
+	return left
+}
+
+// mergeWait is how long a partition that has gained quorum through a merge waits for the remaining nodes. It covers
+// several of the intervals at which rings look for each other.
+const mergeWait = 2 * time.Second
+
+// mergeWaitLeft returns how much longer the DC waits for absent nodes that it would otherwise fence. After an outage of
+// the whole network, the nodes find each other in steps. The first majority must not fence those that are a moment late.
+func mergeWaitLeft(v *view.Cluster) time.Duration {
+	left := v.QuorumByMerge.At + mergeWait - v.Now.Mono
+	if !v.QuorumByMerge.Set || left <= 0 || !v.Quorum.Quorate || !v.Options.Bool("stonith-enabled") {
+		return 0
+	}
+	if !slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool { return !n.Ring && !v.Record(n).ExpectedDown() }) {
+		return 0
 	}
 	return left
 }

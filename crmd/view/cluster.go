@@ -80,10 +80,12 @@ type Cluster struct {
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its slots on SBD disks
 	WasQuorate bool // this node has had quorum since its controller joined the group
-	Peers      *peer.Cache
-	Election   *election.Election
-	Speakers   wire.Speakers      // the protocol versions that the members support
-	DC         messaging.MemberID // zero while there is no DC
+	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring.
+	QuorumByMerge nodes.Mark
+	Peers         *peer.Cache
+	Election      *election.Election
+	Speakers      wire.Speakers      // the protocol versions that the members support
+	DC            messaging.MemberID // zero while there is no DC
 
 	// Nodes holds the lifecycle of each node. It outlives a change of the DC.
 	Nodes nodes.Registry
