@@ -28,14 +28,15 @@ type revision struct {
 	// Origin identifies the first update that was counted. Counts with different origins cannot be compared.
 	Origin  string `codec:"o"`
 	Count   uint64 `codec:"c"`
+	Own     uint64 `codec:"w"` // how many of the counted updates came from the attribute's own node
 	ByPeer  bool   `codec:"p"` // the update came from a client on another node
 	Deleted bool   `codec:"d"`
 }
 
 // supersedes reports whether r is an update from another node that the attribute's own node has missed. The argument
-// is that node's revision, or the zero value if it has none.
+// is that node's revision, or the zero value if it has none. If both sides have made updates, the node's own value wins.
 func (r revision) supersedes(own revision) bool {
-	return r.ByPeer && r.Count > own.Count && (own.Count == 0 || own.Origin == r.Origin)
+	return r.ByPeer && r.Origin == own.Origin && r.Count > own.Count && r.Own >= own.Own
 }
 
 // revisions holds the revisions of transient attributes, by node ID and then by attribute name.
@@ -69,8 +70,12 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 		}
 	}
 	rev.Count++
+	isOwn := up.NodeID == fmt.Sprint(from.Node)
+	if isOwn {
+		rev.Own++
+	}
 	// The DC's conditional updates assume that an absent node is down, so they must not outlast the node's return.
-	rev.ByPeer = up.NodeID != fmt.Sprint(from.Node) && up.IfDC == ""
+	rev.ByPeer = !isOwn && up.IfDC == ""
 	rev.Deleted = up.Delete
 	c.revisions.set(up.NodeID, up.Name, rev)
 }

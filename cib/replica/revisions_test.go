@@ -20,7 +20,7 @@ func TestMergeKeepsAttributeUpdateThatItsNodeMissed(t *testing.T) {
 		"the node deletes it": {own: []string{""}},
 		"a peer changes it":   {peer: []string{"peer"}, want: "peer"},
 		"a peer deletes it":   {peer: []string{""}},
-		"both change it":      {own: []string{"own"}, peer: []string{"peer"}, want: "own"},
+		"both change it":      {own: []string{"own"}, peer: []string{"peer", "peer"}, want: "own"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunningCluster(t, 3, nil)

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"syscall"
+	"testing"
+	"time"
+)
+
+// A node changes an attribute during a network outage, and its CIB daemon then stays down until its snapshot has expired.
+// The merge must not bring back the value from before the outage, whichever node had set that value.
+func TestMergeKeepsOwnUpdateAfterSnapshotHasExpired(t *testing.T) {
+	t.Parallel()
+	for title, setter := range map[string]int{"first set by the node": 3, "first set by a peer": 1} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithAttributes(t, 3, "cibd")
+			c.run(setter, "crm_attribute -N node3 -l reboot -n standby -v on")
+			c.awaitText("actions.log", "stop node3")
+			c.awaitIdle(1)
+			c.splitAll()
+			c.pause(4 * time.Second)
+			c.run(3, "crm_attribute -N node3 -l reboot -n standby -v off")
+			c.pause(2 * time.Second)
+			c.signal(3, "cibd", syscall.SIGTERM)
+			c.pause(63 * time.Second)
+			c.startDaemons(3, "cibd")
+			c.awaitOutput(3, "attrd_updater -Q -N node3 -n standby", `value="off"`)
+			c.pause(3 * time.Second)
+			c.mergeAll()
+			c.wantInstances(3)
+			t.Log(c.run(1, "attrd_updater -Q -N node3 -n standby"))
+		})
+	}
+}
+
+// During a network outage, a standby is requested from a peer and later canceled on the node itself. Repeating the
+// request must not make it outweigh the cancellation.
+func TestRepeatedPeerUpdateDoesNotOutweighLaterOwnUpdate(t *testing.T) {
+	t.Parallel()
+	for title, requests := range map[string]int{"once": 1, "twice": 2} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.run(3, "crm_attribute -N node3 -l reboot -n standby -v off")
+			c.splitAll()
+			c.pause(4 * time.Second)
+			for range requests {
+				// The merge may choose the status section of either peer.
+				c.run(1, "crm_attribute -N node3 -l reboot -n standby -v on")
+				c.run(2, "crm_attribute -N node3 -l reboot -n standby -v on")
+			}
+			c.run(3, "crm_attribute -N node3 -l reboot -n standby -v off")
+			c.mergeAll()
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+		})
+	}
+}
+
+// A cleanup deletes fail counts by pattern. A replica that has missed the cleanup must not bring them back.
+func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "messagingd"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithAttributes(t, 0, "")
+			c.run(1, "crm_resource -r svc --meta -p migration-threshold -v 1")
+			c.awaitIdle(1)
+			c.run(1, "crm_resource --fail -r svc -N node3")
+			c.awaitText("actions.log", "stop node3")
+			c.awaitIdle(1)
+			c.signalProcesses(3, "cibd", syscall.SIGSTOP)
+			if fault == "messagingd" {
+				c.signalProcesses(3, "messagingd", syscall.SIGKILL)
+			}
+			c.pause(2 * time.Second)
+			c.run(1, "crm_resource --cleanup -r svc -N node3")
+			c.awaitText("actions.log", "start node3")
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "cibd", syscall.SIGCONT)
+			c.wantInstances(3)
+			c.wantNoInstanceStopped()
+			t.Log(c.run(1, "crm_failcount -G -r svc -N node3"))
+		})
+	}
+}
