@@ -231,9 +231,10 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 // isLate reports whether a poison pill belongs to a fencing that began before this node started. A fencing needs only a
 // majority of the disks, so a stalled write can reach the last disk after the node has rebooted and rejoined.
 //
-// It is safe not to obey such a pill, because a disk with any pill does not count toward feeding the watchdog.
+// Once the watchdog is armed, it is safe not to obey such a pill, because a disk with any pill does not count toward
+// feeding the watchdog.
 func (w *Watcher) isLate(pill Slot) bool {
-	return slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
+	return w.started && slices.ContainsFunc(w.disks, func(d diskState) bool { return d.lastStale.isSameDelivery(pill) })
 }
 
 // The Order method returns the action that the node must take now. The argument healthy is true if the cluster has
