@@ -45,7 +45,7 @@ type step struct {
 var steps = []step{
 	{v13, upgradeACLs13, nil},
 	{v210, upgrade210, hasObsoleteMeta210},
-	{v310, upgrade310, nil},
+	{v310, upgradeTo40, nil},
 }
 
 // isNeeded reports whether a CIB must go through this transformation in order to reach the

@@ -203,6 +203,7 @@ func (u *upgrader310) upgradeSettings(e *etree.Element) {
 		u.upgradePair(e)
 	case "fencing-level":
 		if n, err := strconv.Atoi(document.Get(e, "index")); err == nil && n > maxLevel {
+			u.warn("Dropping fencing level %s because a node can have only %d levels", document.ID(e), maxLevel)
 			u.drop(e)
 		}
 	case "docker", "podman", "rkt":
