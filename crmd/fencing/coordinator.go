@@ -252,7 +252,7 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
-		if changed := c.updateLevel(o); changed {
+		if changed := c.updateLevel(o) || c.updateDevices(o); changed {
 			continue
 		}
 		l := o.levels[0]

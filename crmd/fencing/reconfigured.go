@@ -3,7 +3,10 @@
 
 package fencing
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // An operation gets its levels when it begins, but each device runs with its current parameters. If the topology
 // changes in between, an old level could switch off only one of two power supplies and still count as a success.
@@ -33,6 +36,36 @@ func (c *Coordinator) updateLevel(o *op) bool {
 	o.recordFailure(Answer{Cause: NoDevice, Why: "the fence devices of " + o.req.Target + " have changed since the request"})
 	o.levels = o.levels[1:]
 	return true
+}
+
+// updateDevices begins the current level again if it has several devices and one of them has been changed. It reports
+// whether it has done so. Steps that use different versions of the configuration could switch off one outlet twice,
+// and never the other.
+func (c *Coordinator) updateDevices(o *op) bool {
+	l, planned := o.levels[0], map[string]Device{}
+	for _, d := range l.requiredDevices() {
+		planned[d.ID] = d // If the level has begun again, the later step counts.
+	}
+	if c.LevelsOf == nil || len(planned) < 2 || l.isRestoringPower() {
+		return false
+	}
+	isChanged := func(d Device) bool {
+		return d.Agent != planned[d.ID].Agent || !maps.Equal(d.Params, planned[d.ID].Params)
+	}
+	configured, _ := c.LevelsOf(o.req.Target)
+	for _, level := range configured {
+		if len(level) == len(planned) && includes(level, l.requiredDevices()) && slices.ContainsFunc(level, isChanged) {
+			l.restartWith(planSteps(level, o.req.Action))
+			return true
+		}
+	}
+	return false
+}
+
+// isRestoringPower reports whether a device has been told to switch the target on again.
+func (l *level) isRestoringPower() bool {
+	st := l.currentStep()
+	return l.at > 0 && l.steps[l.at-1].lenient || st != nil && st.lenient && len(l.tried) > 0
 }
 
 // restartWith replaces the steps that remain. A level that is half done keeps its completed steps, so that it is not
