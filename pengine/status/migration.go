@@ -109,8 +109,17 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 // findMigrateFrom returns the migrate_from history entry that belongs to the same migration as this
 // migrate_to entry, or nil. The target may still have a migrate_from entry from an earlier
 // migration between the same nodes. Such an entry is ignored.
+//
+// A migrate_from entry normally names its migrate_to. If it does not, the pairing is inferred from
+// the order of the entries, which may depend on the clocks of both nodes.
 func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, source, done)
+	if belongs, known := BelongsToMigration(from, document.Get(h.xml, "transition-key")); known {
+		if !belongs {
+			return nil
+		}
+		return from
+	}
 	if from == nil || h.followsMigration(target, from) {
 		return nil
 	}
