@@ -74,7 +74,7 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		t.abandonAction(a, "the node has no controller")
 		return
 	}
-	certified := t.certifier.withCertificate(*a)
+	certified := t.certifier.withCertificate(withMigrateToKey(t.Cluster, *a))
 	if err := checkCertificate(&certified, key); err != nil {
 		t.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
 		t.abandonAction(a, err.Error())

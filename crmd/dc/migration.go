@@ -117,16 +117,16 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 }
 
 // hasArrived reports whether the target of a migration has recorded a successful migrate_from for it. The record must
-// come from the DC that ordered the migration, because only then can it be told from that of an earlier migration.
+// name the migrate_to or come from the DC that ordered the migration. Any other record could belong to an earlier
+// migration.
 func (s *nodeStates) hasArrived(o view.MigrationOrder) bool {
-	if s.Root == nil {
-		return false
-	}
-	target := cmp.Or(s.Remote(o.Target), attrs.NodeID(s.Root, o.Target))
-	record := document.ChildWith(s.HistoryOf(target, o.Resource), "lrm_rsc_op", "operation", "migrate_from")
+	record := migrateFromRecord(historyByName(s.Cluster, o.Target, o.Resource))
 	if document.Get(record, "rc-code") != "0" || document.Get(record, "op-status") != "0" ||
 		document.Get(record, "migrate_source") != document.Get(s.NodeState(o.Source), "uname") {
 		return false
+	}
+	if belongs, _ := status.BelongsToMigration(record, o.Key); belongs {
+		return true
 	}
 	to, errTo := graph.ParseKey(o.Key)
 	from, errFrom := graph.ParseKey(document.Get(record, "transition-key"))
@@ -225,21 +225,20 @@ func migrateToRecord(records *etree.Element) *etree.Element {
 // without a new probe on the target. It checks the resource's operation history on the target. The
 // history must be empty, show the resource as running, or be newer than the migration.
 func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
-	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
-	last := history.Last(s.HistoryOf(uuid, m.resource))
-	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
+	last := history.Last(historyByName(s.Cluster, m.target, m.resource))
+	return last == nil || history.Runs(last) || s.hasMigrateFrom(m, record) || status.NewerOp(last, record) > 0
 }
 
 // targetHistoryMayMislead reports whether the last operation on a migration's target may wrongly appear to be newer
 // than the migration. That is possible if different DCs requested the two operations, because they are then compared
 // by timestamp, and a clock may have been set back. The result is true only while the target still expects the
-// resource to arrive.
+// resource to arrive and has no migrate_from record that names the migration.
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.
 func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
-	if s.hasShutDown(uuid) {
+	if s.hasShutDown(uuid) || s.hasMigrateFrom(m, record) {
 		return false
 	}
 	last := history.Last(s.HistoryOf(uuid, m.resource))

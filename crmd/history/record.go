@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/opdigest"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -137,6 +138,9 @@ func record(id, key, task, reason, node string, origin Origin, res lrmd.Result, 
 	if op.Action == "migrate_to" || op.Action == "migrate_from" {
 		document.Set(e, "migrate_source", op.Params["CRM_meta_migrate_source"])
 		document.Set(e, "migrate_target", op.Params["CRM_meta_migrate_target"])
+	}
+	if toKey := op.Params[MigrateToKeyParam]; toKey != "" && op.Action == "migrate_from" {
+		status.SetMigrateToKey(e, toKey)
 	}
 	setDigests(e, op, meta)
 	return e

@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+func TestMigrateFromCarriesOnlyKeyOfSuccessfulMigrateTo(t *testing.T) {
+	const source = `<node_state id="3" uname="node3"><lrm id="3"><lrm_resources><lrm_resource id="vm">` +
+		`<lrm_rsc_op id="vm_migrate_to_0" operation="migrate_to" transition-key="key" migrate_target=%q rc-code=%q/>` +
+		`</lrm_resource></lrm_resources></lrm></node_state>`
+	action := graph.Action{
+		Operation:  "migrate_from",
+		OnNode:     "node2",
+		Primitive:  &graph.Primitive{ID: "vm"},
+		Attributes: []graph.Attr{{Name: "CRM_meta_migrate_source", Value: "node3"}},
+	}
+	for name, c := range map[string]struct{ states, want string }{
+		"success":        {fmt.Sprintf(source, "node2", "0"), "key"},
+		"failure":        {fmt.Sprintf(source, "node2", "1"), ""},
+		"pending":        {fmt.Sprintf(source, "node2", "193"), ""},
+		"another target": {fmt.Sprintf(source, "node1", "0"), ""},
+		"no history":     {"", ""},
+	} {
+		sent := withMigrateToKey(controllerWith(t, c.states).Cluster, action)
+		if got := sent.Attr(history.MigrateToKeyParam); got != c.want {
+			t.Errorf("%s: key = %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestMigrateFromOfAnotherDCEndsOnlyTheMigrationThatItNames(t *testing.T) {
+	const (
+		dc, otherDC = "11111111-2222-3333-4444-555555555555", "66666666-2222-3333-4444-555555555555"
+
+		states = `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>` +
+			`<lrm_resource id="vm"><lrm_rsc_op id="vm_migrate_from_0" operation="migrate_from" op-status="0" rc-code="0" ` +
+			`transition-key="2:1:0:` + otherDC + `" migrate_source="node3"/></lrm_resource></lrm_resources></lrm></node_state>`
+	)
+	s := controllerWith(t, states).states
+	status.SetMigrateToKey(migrateFromRecord(s.HistoryOf("2", "vm")), "1:5:0:"+dc)
+	for key, want := range map[string]bool{"1:5:0:" + dc: true, "1:6:0:" + dc: false} {
+		if got := s.hasArrived(view.MigrationOrder{Resource: "vm", Source: "3", Target: "node2", Key: key}); got != want {
+			t.Errorf("hasArrived(%s) = %v, want %v", key, got, want)
+		}
+	}
+}
