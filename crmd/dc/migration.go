@@ -125,7 +125,7 @@ func (s *nodeStates) hasArrived(o view.MigrationOrder) bool {
 		document.Get(record, "migrate_source") != document.Get(s.NodeState(o.Source), "uname") {
 		return false
 	}
-	if belongs, _ := status.BelongsToMigration(record, o.Key); belongs {
+	if status.NamesMigration(record, o.Key) {
 		return true
 	}
 	to, errTo := graph.ParseKey(o.Key)

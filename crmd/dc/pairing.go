@@ -27,18 +27,36 @@ func withMigrateToKey(c *view.Cluster, a graph.Action) graph.Action {
 	}
 	to := migrateToRecord(historyByName(c, a.Attr("CRM_meta_migrate_source"), a.Primitive.ID))
 	if history.IsHandover(to) && strings.EqualFold(document.Get(to, "migrate_target"), a.OnNode) {
-		key := graph.Attr{Name: history.MigrateToKeyParam, Value: document.Get(to, "transition-key")}
-		a.Attributes = append(slices.Clip(a.Attributes), key)
+		keys := append([]string{document.Get(to, "transition-key")}, finishedMigrations(c, a.OnNode, a.Primitive.ID)...)
+		param := graph.Attr{Name: history.MigrateToKeyParam, Value: strings.Join(keys, " ")}
+		a.Attributes = append(slices.Clip(a.Attributes), param)
 	}
 	return a
+}
+
+// finishedMigrations returns the transition keys of the migrate_to records that the target's migrate_from record
+// proves to be finished. The next migrate_from replaces that record, so it must preserve the keys. There is at most
+// one key for each node.
+func finishedMigrations(c *view.Cluster, target, resource string) []string {
+	from := migrateFromRecord(historyByName(c, target, resource))
+	var keys []string
+	for state := range document.Children(document.Section(c.Root, "status"), "node_state") {
+		key := document.Get(migrateToRecord(c.HistoryOf(document.ID(state), resource)), "transition-key")
+		if belongs, _ := status.BelongsToMigration(from, key); belongs && history.IsPending(from) {
+			continue
+		}
+		if status.NamesMigration(from, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 // hasMigrateFrom reports whether the target of a migration has a migrate_from record that names the given migrate_to
 // record. If so, the target's history is newer than the migrate_to, whatever the timestamps say.
 func (s *nodeStates) hasMigrateFrom(m migration, to *etree.Element) bool {
 	from := migrateFromRecord(historyByName(s.Cluster, m.target, m.resource))
-	belongs, _ := status.BelongsToMigration(from, document.Get(to, "transition-key"))
-	return belongs
+	return status.NamesMigration(from, document.Get(to, "transition-key"))
 }
 
 // migrateFromRecord returns the migrate_from record of an <lrm_resource> element, or nil.

@@ -53,3 +53,20 @@ func TestMigrateFromOfAnotherDCEndsOnlyTheMigrationThatItNames(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyKeysOfFinishedMigrationsWithRecordsArePreserved(t *testing.T) {
+	state := func(id, record string) string {
+		return `<node_state id="` + id + `" uname="node` + id + `"><lrm><lrm_resources><lrm_resource id="vm">` +
+			`<lrm_rsc_op ` + record + `/></lrm_resource></lrm_resources></lrm></node_state>`
+	}
+	sources := state("1", `operation="migrate_to" transition-key="earlier"`) +
+		state("3", `operation="migrate_to" transition-key="own"`) +
+		state("4", `operation="migrate_to" transition-key="unfinished"`)
+	for opStatus, want := range map[string]string{"0": "[earlier own]", "-1": "[earlier]"} {
+		c := controllerWith(t, sources+state("2", `operation="migrate_from" op-status="`+opStatus+`"`)).Cluster
+		status.SetMigrateToKey(migrateFromRecord(c.HistoryOf("2", "vm")), "own earlier erased")
+		if got := fmt.Sprint(finishedMigrations(c, "node2", "vm")); got != want {
+			t.Errorf("op-status %s: keys = %s, want %s", opStatus, got, want)
+		}
+	}
+}

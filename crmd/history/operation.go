@@ -48,7 +48,7 @@ const lockParam = "CRM_meta_shutdown_lock"
 
 // MigrateToKeyParam is the parameter of a migrate_from that carries the transition key of the migration's migrate_to.
 // The executor returns it with the result, so it survives a restart of the controller. It is a meta-attribute, so it
-// does not affect any digest.
+// does not affect any digest. See [status.SetMigrateToKey] for the format.
 const MigrateToKeyParam = "CRM_meta_migrate_to_key"
 
 // Millis parses a duration in milliseconds from a graph. It returns 0 if v is not a

@@ -267,6 +267,9 @@ func (h *entry) handleMigrateToSuccess() {
 	}
 	c, r := h.c, h.r
 	sourceNewer := h.changedAfter(source, h.xml)
+	if sourceNewer && h.isNamedOn(target) {
+		return // both nodes have run newer operations, so their own histories show the resource's state
+	}
 	rc, status := ExitOK, ExecPending
 	from := h.findMigrateFrom(source, target, -1)
 	if from != nil {

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -13,13 +14,16 @@ import (
 
 // migrateToAttr links a migrate_from entry to the migrate_to of the same migration. The value has the form
 // CHECKSUM;KEY, where KEY is the transition key of the migrate_to and CHECKSUM covers the entry's own transition key.
+// The keys of earlier migrations to the node may follow, separated by spaces. They are needed because a node has only
+// one migrate_from entry for a resource, whereas every former source keeps its migrate_to.
 //
 // The checksum exposes a value that is left over from an earlier migration. [runAttr] cannot do that, because a release
 // that does not know this attribute may still update runAttr when it merges a new entry into the old one.
 const migrateToAttr = "op-migrate-to"
 
 // SetMigrateToKey records in a migrate_from entry the transition key of the migrate_to that began the migration. The
-// entry must already have its own transition key.
+// keys of earlier, finished migrations to the node may follow that key, separated by spaces. The entry must already
+// have its own transition key.
 func SetMigrateToKey(from *etree.Element, key string) {
 	document.Set(from, migrateToAttr, runChecksum(from)+";"+key)
 }
@@ -28,9 +32,29 @@ func SetMigrateToKey(from *etree.Element, key string) {
 // given transition key. Both results are false if the entry is nil or does not name its migrate_to, as is the case for
 // entries from older releases and from Pacemaker.
 func BelongsToMigration(from *etree.Element, toKey string) (belongs, known bool) {
-	checksum, key, _ := strings.Cut(document.Get(from, migrateToAttr), ";")
-	if key == "" || checksum != runChecksum(from) {
+	keys := migrateToKeys(from)
+	if len(keys) == 0 {
 		return false, false
 	}
-	return key == toKey, true
+	return keys[0] == toKey, true
+}
+
+// NamesMigration reports whether a migrate_from entry belongs to the migrate_to with the given transition key, or has
+// replaced an entry that did. In both cases the entry is newer than that migrate_to. The entry may be nil.
+func NamesMigration(from *etree.Element, toKey string) bool {
+	return slices.Contains(migrateToKeys(from), toKey)
+}
+
+func migrateToKeys(from *etree.Element) []string {
+	checksum, keys, _ := strings.Cut(document.Get(from, migrateToAttr), ";")
+	if checksum != runChecksum(from) {
+		return nil
+	}
+	return strings.Fields(keys)
+}
+
+// isNamedOn reports whether the migrate_from entry on the target names this migrate_to. See [NamesMigration].
+func (h *entry) isNamedOn(target string) bool {
+	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, "", -1)
+	return NamesMigration(from, document.Get(h.xml, "transition-key"))
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Three DCs ordered the operations, the resource was stopped on both nodes, and the target has shut down. The target
-// needs fencing only if its migrate_from belongs to an earlier migration.
+// needs fencing only if its migrate_from does not name the source's migrate_to.
 func TestMigrationIsPairedByKeyDespiteSlowClock(t *testing.T) {
 	key := func(dc int) string { return fmt.Sprintf("1:1:0:%08d-0000-0000-0000-000000000000", dc) }
 	op := func(node, id, task string, call, dc, at int) string {
@@ -31,7 +31,7 @@ func TestMigrationIsPairedByKeyDespiteSlowClock(t *testing.T) {
 		`<node_state id="2" uname="b" in_ccm="false" crmd="offline" join="down" expected="down">` + begin +
 		op("b", "migrate_from", "migrate_from", 1, 2, 70) + op("b", "last", "stop", 2, 2, 80) + end +
 		`</status></cib>`
-	for toKey, want := range map[string]bool{key(1): false, key(2): true, "": true} {
+	for toKey, want := range map[string]bool{key(1): false, key(2): true, key(2) + " " + key(1): false, "": true} {
 		root, err := document.Parse([]byte(text))
 		if err != nil {
 			t.Fatal(err)
