@@ -12,9 +12,9 @@
 //   - Output is read as fast as it is written, and only the last bytes are kept.
 //   - The process is always reaped. A process that survives SIGKILL (in state D) is
 //     abandoned after [UnkillableAfter] and reaped in the background.
-//   - If a program runs below a subreaper and does not exit with 0, the subreaper lingers for as
+//   - If a program runs below a subreaper and does not succeed, the subreaper lingers for as
 //     long as any descendant of the program lives. [KillDescendants] ends those processes.
 //
 // The subreaper is another instance of the calling executable (see [ServeSubreaper]).
-// The package does not interpret agent actions.
+// The package interprets agent actions only to decide whether a subreaper lingers.
 package exec

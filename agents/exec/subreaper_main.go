@@ -9,6 +9,8 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -66,7 +68,7 @@ func subreaperMain() int {
 		close(s.callerGone)
 		abandon()
 	}()
-	last := lastReport(s.run(ctx, c))
+	last := lastReport(c, s.run(ctx, c))
 	last.Lingers = last.Lingers && reapChildren()
 	_ = s.out.Encode(last)
 	if last.Lingers {
@@ -77,14 +79,22 @@ func subreaperMain() int {
 
 // lastReport returns the final report for an outcome. The Lingers flag is set only if the program did not
 // succeed. After a success, any remaining processes are the service itself and need no tracking.
-func lastReport(o Outcome) report {
-	r := report{Ended: true, Lingers: o.Code != 0 || o.Signal != 0 || o.Err != nil || o.TimedOut || o.Cancelled}
+func lastReport(c Command, o Outcome) report {
+	r := report{Ended: true, Lingers: !isSuccess(c, o.Code) || o.Signal != 0 || o.Err != nil || o.TimedOut || o.Cancelled}
 	if o.Err != nil {
 		r.Errno, _ = Errno(o.Err)
 		r.Error, o.Err = o.Err.Error(), nil
 	}
 	r.Outcome = o
 	return r
+}
+
+// isSuccess reports whether the executor counts an exit code of this subreaper's program as a success. An OCF agent
+// may report "active but degraded" for any action except a stop. For other programs, that code is an error.
+func isSuccess(c Command, code int) bool {
+	isOCF := slices.ContainsFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "OCF_RA_VERSION_MAJOR=") })
+	isStop := slices.Contains(os.Environ(), actionVariable+"stop")
+	return code == 0 || code == int(agents.Degraded) && isOCF && !isStop
 }
 
 // A supervisor is the state of a subreaper process.

@@ -98,3 +98,31 @@ func BenchmarkSubreaper(b *testing.B) {
 		})
 	}
 }
+
+func TestSubreaperReleasesDaemonOfDegradedService(t *testing.T) {
+	for _, tc := range []struct {
+		action, code string
+		ocf, lingers bool
+	}{
+		{"start", "190", true, false},
+		{"promote", "190", true, false},
+		{"promote", "191", true, true},
+		{"stop", "190", true, true},
+		{"start", "190", false, true},
+	} {
+		c := belowSubreaper(script("sleep 3 >/dev/null 2>&1 & exit " + tc.code))
+		if tc.ocf {
+			c.Env = append(c.Env, "OCF_RA_VERSION_MAJOR=1")
+		}
+		lingers := false
+		c.Subreaper.Action = tc.action
+		c.Subreaper.Lingers = func(p agents.Process) {
+			lingers = true
+			KillDescendants(p)
+		}
+		Runner{}.Run(t.Context(), c)
+		if lingers != tc.lingers {
+			t.Errorf("%+v: the subreaper lingers: %v", tc, lingers)
+		}
+	}
+}
