@@ -91,7 +91,7 @@ func (l *Node) findUnmanaged(c *status.Cluster, uuid, name string, held []wire.H
 	return unmanaged
 }
 
-func (l *Node) hasMaintenanceAttr(c *status.Cluster, uuid, name string) bool {
+func (l *machine) hasMaintenanceAttr(c *status.Cluster, uuid, name string) bool {
 	node := c.FindNode(name)
 	return value.True(l.Seen.Attr(uuid, "maintenance")) || node != nil && value.True(node.Attrs["maintenance"])
 }

@@ -42,6 +42,8 @@ type machine struct {
 	// The refusals map says why an operation did not run, by transition key. Such an operation
 	// counts as accepted until it is withdrawn.
 	refusals map[string]error
+	// The rollbacks map counts the consecutive starts that were interrupted and rolled back, by resource.
+	rollbacks map[string]int
 	// repeatsEndBy is the time by which all repeated operations must have a result.
 	repeatsEndBy time.Duration
 	// The answers map holds the callbacks for requests to the executor. The writes map holds the
@@ -79,6 +81,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		unacknowledged: map[string]bool{},
 		lastRequested:  map[string]string{},
 		repeated:       map[string]repeatedOp{},
+		rollbacks:      map[string]int{},
 		unfinishedOps:  map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
 		lastResults: map[string]map[string]resultSummary{},
 		answers:     map[step.Token]func(error, int){},

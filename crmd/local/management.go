@@ -53,6 +53,6 @@ func (l *Node) withdrawalSettings() (maintenance, fencing bool) {
 }
 
 // isInMaintenance reports whether the whole cluster or the given node is in maintenance.
-func (l *Node) isInMaintenance(c *status.Cluster, uuid, name string) bool {
+func (l *machine) isInMaintenance(c *status.Cluster, uuid, name string) bool {
 	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)
 }

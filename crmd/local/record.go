@@ -121,6 +121,9 @@ func (l *machine) LRMResult(res lrmd.Result) {
 		}
 		return
 	}
+	if res.Op.Action == "start" {
+		delete(l.rollbacks, res.Op.Resource)
+	}
 	if a := l.agent(res.Op.Agent); a.asked && a.meta == nil && len(a.held) < maxHeld {
 		a.held = append(a.held, res)
 		return

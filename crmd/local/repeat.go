@@ -14,8 +14,8 @@ import (
 
 // If the executor dies or restarts while an operation runs, the outcome of the operation is unknown.
 // Treating that as a failure would get the node fenced after a stop, and would ban the resource from the
-// node after a start. The operation is therefore run again. Starting a running resource or stopping a
-// stopped one is harmless.
+// node after a start. The operation is therefore run again. The start of a service is an exception: it is
+// rolled back first (see [machine.rollBackStart]).
 
 // maxRepeats is how many times an operation is repeated before it counts as failed. The limit matters
 // because the operation itself may be what kills the executor.
@@ -29,7 +29,7 @@ type repeatedOp struct {
 }
 
 // repeatIfLost runs an operation again if its outcome is unknown. It reports whether
-// the operation was repeated.
+// the operation was repeated or rolled back.
 func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
@@ -39,6 +39,9 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	unknown := res.Lost || op.Action == "monitor" && res.Status == lrmd.StatusTimeout && r.times == 0
 	if !unknown || op.Interval > 0 || r.times >= maxRepeats || l.leaving || !l.mayRepeat(op, r.key) {
 		return false
+	}
+	if needsRollback(op) {
+		return l.rollBackStart(res)
 	}
 	delete(l.repeated, op.UserData)
 	r.times++
@@ -95,6 +98,8 @@ func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost
 			lost = append(lost, r)
 		case r.Lost && l.isRunningAgain(snap, r.Op):
 			// The result of the repetition decides whether the operation has failed.
+		case r.Lost && l.isRolledBack(snap, r):
+			// The result of the stop shows the state of the resource.
 		case r.Lost && !l.ready && l.mayRepeat(r.Op, r.Op.UserData) && !isSupersededIn(snap, r):
 			lost = append(lost, r)
 		default:

@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/lrmd/certificate"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A start that ended with its executor may have left the service half started. Running the start again is unsafe,
+// because many agents report success as soon as they find the service's process. The node therefore rolls the start
+// back: it stops the resource, and the DC plans a new start. The stop also kills the start's leftover processes.
+//
+// The stop is recorded like any other. The DC adopts its pending record, a restarted controller finds it in the
+// executor, and its failure has the usual consequences.
+
+// needsRollback reports whether an interruption of op can leave a service half started. Fence devices and remote
+// connections have no service.
+func needsRollback(op lrmd.Op) bool {
+	return op.Action == "start" && op.Agent.Class != "stonith" && !op.Agent.IsConnection()
+}
+
+// rollBackStart stops a resource whose start was interrupted, and reports whether it did so. If it did not, the caller
+// must record the start as failed, which leaves the recovery to the scheduler.
+func (l *machine) rollBackStart(res lrmd.Result) bool {
+	start := res.Op
+	stop, allowed := l.stopFor(start)
+	if !allowed || l.rollbacks[start.Resource] >= maxRepeats {
+		return false
+	}
+	l.rollbacks[start.Resource]++
+	l.Log(step.Warn, "stopping a resource because its start was interrupted", "why", res.ExitReason,
+		"resource", start.Resource, "key", start.UserData)
+	stop.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
+	l.lastRequested[stop.Resource] = stop.UserData
+	// Like a repeated operation, the stop must not be withdrawn if the executor refuses it. A withdrawal would restore
+	// the record from before the start.
+	l.repeated[stop.UserData] = repeatedOp{key: stop.UserData}
+	l.prepare(stop)
+	l.writeResult(history.Pending(stop, l.Now.Wall), nil, func(v cib.Version, _ error) {
+		l.ack(start.UserData, "the start was interrupted, and the resource is being stopped", v)
+	})
+	l.execute(stop)
+	return true
+}
+
+// stopFor returns the stop that undoes a start. The stop has the start's parameters and clone attributes, but its own
+// operation settings. The method returns false unless the resource is configured and managed on this machine.
+func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return lrmd.Op{}, false
+	}
+	r, node := findConfigured(c, start.Resource), c.FindNode(l.name)
+	if r == nil || !r.Is(status.Managed) || l.isInMaintenance(c, l.uuid, l.name) {
+		return lrmd.Op{}, false
+	}
+	params := map[string]string{}
+	maps.Copy(params, start.Params)
+	for name := range c.OpMeta(r, node, "start", 0, r.Operation("start", 0, true)) {
+		delete(params, metaParam(name))
+	}
+	for name, value := range c.OpMeta(r, node, "stop", 0, r.Operation("stop", 0, true)) {
+		params[metaParam(name)] = value
+	}
+	delete(params, certificate.Param)
+	delete(params, certificate.RivalsParam)
+	timeout := history.Millis(params["CRM_meta_timeout"])
+	return lrmd.Op{Resource: start.Resource, Agent: start.Agent, Action: "stop", Timeout: timeout, Params: params}, true
+}
+
+// metaParam returns the name of the parameter that passes a meta-attribute to an agent.
+func metaParam(name string) string { return "CRM_meta_" + strings.ReplaceAll(name, "-", "_") }
+
+// isRolledBack reports whether res is the result of a start after which this node has requested a stop on its own.
+func (l *machine) isRolledBack(snap lrmd.Snapshot, res lrmd.Result) bool {
+	later := slices.AppendSeq(slices.Clone(snap.InFlight), maps.Values(l.unfinishedOps)) // any order
+	for _, r := range snap.Results {
+		if r.CallID > res.CallID {
+			later = append(later, r.Op)
+		}
+	}
+	return needsRollback(res.Op) && slices.ContainsFunc(later, func(op lrmd.Op) bool {
+		return op.Resource == res.Op.Resource && op.Action == "stop" && !isOrderedByDC(op.UserData)
+	})
+}
