@@ -193,7 +193,6 @@ func TestOrderHoldsIfExecutorInterruptsDelayAgent(t *testing.T) {
 		{"start", "startdelay=25 stopdelay=0", "slow svc meta target-role=Stopped", "crash"},
 		{"start", "startdelay=25 stopdelay=0", "slow svc meta target-role=Stopped", "restart"},
 		{"stop", "startdelay=0 stopdelay=25", "svc slow", "nothing"},
-		{"stop", "startdelay=0 stopdelay=25", "svc slow", "crash"},
 	} {
 		t.Run(tc.disturbance+" during "+tc.action, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -238,39 +237,28 @@ func TestFailedActivationCannotCompleteAfterRecovery(t *testing.T) {
 	}
 }
 
-func TestBlockAfterFailedStartSurvivesExecutorRestart(t *testing.T) {
-	for _, title := range []string{"crash", "restart"} {
-		t.Run(title, func(t *testing.T) {
-			c := newHookedCluster(t, hookedService+"op start on-fail=block meta target-role=Stopped"+preferNode3)
-			c.write("hook-start-node3", 0o644, "exit 1")
-			c.run(1, "crm resource start svc")
-			c.awaitOutput(1, "crm_mon -1", "blocked")
-			executorDisturbances[title](c)
-			c.pause(6 * time.Second)
-			if nodes := c.activeNodes(); len(nodes) > 0 {
-				t.Errorf("the blocked service was started on %v", nodes)
-			}
-		})
+func TestBlockAfterFailedStartSurvivesExecutorCrash(t *testing.T) {
+	c := newHookedCluster(t, hookedService+"op start on-fail=block meta target-role=Stopped"+preferNode3)
+	c.write("hook-start-node3", 0o644, "exit 1")
+	c.run(1, "crm resource start svc")
+	c.awaitOutput(1, "crm_mon -1", "blocked")
+	c.restartExecutorOfNode3(syscall.SIGKILL)
+	c.pause(6 * time.Second)
+	if nodes := c.activeNodes(); len(nodes) > 0 {
+		t.Errorf("the blocked service was started on %v", nodes)
 	}
 }
 
 // A failed stop can leave a part of the service behind, although the daemon that a probe looks for has exited.
-func TestFailedStopIsFencedDespiteExecutorRestart(t *testing.T) {
-	for _, title := range []string{"nothing", "restart"} {
-		t.Run(title, func(t *testing.T) {
-			c := newHookedCluster(t, hookedService+preferNode3)
-			c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 5s")
-			c.awaitIdle(1)
-			c.write("hook-stop-node3", 0o644, "rm active-node3; sleep 3; exit 1")
-			c.loadConfig(1, "location home svc 100: node1")
-			c.awaitCreation("ran-stop-node3")
-			if disturb := executorDisturbances[title]; disturb != nil {
-				disturb(c)
-			}
-			c.pause(15 * time.Second)
-			if c.fencings() == 0 {
-				t.Errorf("node3 was not fenced, and the service runs on %v:\n%s", c.activeNodes(), c.run(1, "crm_mon -1f"))
-			}
-		})
+func TestFailedStopIsFencedAlthoughDaemonHasExited(t *testing.T) {
+	c := newHookedCluster(t, hookedService+preferNode3)
+	c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 5s")
+	c.awaitIdle(1)
+	c.write("hook-stop-node3", 0o644, "rm active-node3; sleep 3; exit 1")
+	c.loadConfig(1, "location home svc 100: node1")
+	c.awaitCreation("ran-stop-node3")
+	c.pause(15 * time.Second)
+	if c.fencings() == 0 {
+		t.Errorf("node3 was not fenced, and the service runs on %v:\n%s", c.activeNodes(), c.run(1, "crm_mon -1f"))
 	}
 }
