@@ -82,7 +82,7 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 
 // mergeRevisions merges the revisions that a node has reported into those of the chosen status section. It returns the
 // names of the attributes whose latest update the node has missed. The argument state is the node's element in the
-// chosen section. An update does not count if the attribute has since been erased from that element.
+// chosen section. An update is ignored if the attribute has since been erased from that element.
 func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {

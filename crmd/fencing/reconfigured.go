@@ -54,12 +54,25 @@ func (c *Coordinator) updateDevices(o *op) bool {
 	}
 	configured, _ := c.LevelsOf(o.req.Target)
 	for _, level := range configured {
-		if len(level) == len(planned) && includes(level, l.requiredDevices()) && slices.ContainsFunc(level, isChanged) {
-			l.restartWith(planSteps(level, o.req.Action))
+		if includes(l.requiredDevices(), level) && slices.ContainsFunc(level, isChanged) {
+			l.restartWith(planSteps(l.withParameters(level), o.req.Action))
 			return true
 		}
 	}
 	return false
+}
+
+// withParameters returns each required device of the level once, in its version from the given list if it is there. The
+// level keeps the other devices, because it may have to restore their power.
+func (l *level) withParameters(changed []Device) (devices []Device) {
+	for _, d := range slices.Concat(l.requiredDevices(), changed) {
+		if at := slices.IndexFunc(devices, func(o Device) bool { return o.ID == d.ID }); at >= 0 {
+			devices[at] = d
+		} else {
+			devices = append(devices, d)
+		}
+	}
+	return devices
 }
 
 // isRestoringPower reports whether a device has been told to switch the target on again.

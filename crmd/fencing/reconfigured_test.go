@@ -52,10 +52,17 @@ func TestFencingFollowsChangedLevels(t *testing.T) {
 }
 
 func TestLevelBeginsAgainIfItsDevicesChange(t *testing.T) {
-	for changeDuring, want := range []string{
-		"a:off a:off b:off a:on b:on",
-		"a:off b:off a:off b:off a:on b:on",
-		"a:off b:off a:on b:on",
+	a, b := Device{ID: "a", Params: map[string]string{"plug": "4"}}, Device{ID: "b"}
+	for _, tc := range []struct {
+		during int // the step during which the configuration changes
+		after  [][]Device
+		want   string
+	}{
+		{0, [][]Device{{a, b}}, "a:off a:off b:off a:on b:on"},
+		{1, [][]Device{{a, b}}, "a:off b:off a:off b:off a:on b:on"},
+		{2, [][]Device{{a, b}}, "a:off b:off a:on b:on"},
+		{0, [][]Device{{a}}, "a:off a:off b:off a:on b:on"},
+		{0, [][]Device{{a}, {b, a}, {a, b}}, "a:off a:off b:off a:on b:on"},
 	} {
 		var got []string
 		c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })
@@ -63,15 +70,15 @@ func TestLevelBeginsAgainIfItsDevicesChange(t *testing.T) {
 		c.LevelsOf = func(string) ([][]Device, bool) { return levels, true }
 		out := c.Start(0, time.Time{}, Request{ID: "op", Target: "n2", Action: "reboot", Timeout: time.Minute}, levels, runners)
 		for len(out.Runs) > 0 && len(got) < 10 {
-			if len(got) == changeDuring {
-				levels = [][]Device{{{ID: "a", Params: map[string]string{"plug": "4"}}, {ID: "b"}}}
+			if len(got) == tc.during {
+				levels = tc.after
 			}
 			r := out.Runs[0]
 			got = append(got, r.Device.ID+":"+r.Action)
 			out = c.Answered(0, time.Time{}, Answer{ID: r.ID, OK: true}, runners)
 		}
-		if text := strings.Join(got, " "); text != want {
-			t.Errorf("change during step %d: got %q, want %q", changeDuring, text, want)
+		if text := strings.Join(got, " "); text != tc.want {
+			t.Errorf("change during step %d: got %q, want %q", tc.during, text, tc.want)
 		}
 	}
 }
