@@ -216,11 +216,6 @@ func (s *nodeStates) findErasedMigrations() {
 	s.unfinished = unfinished
 }
 
-// migrateToRecord returns the migrate_to record of an <lrm_resource> element, or nil.
-func migrateToRecord(records *etree.Element) *etree.Element {
-	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
-}
-
 // targetHistorySuffices reports whether the scheduler can safely handle an interrupted migration
 // without a new probe on the target. It checks the resource's operation history on the target. The
 // history must be empty, show the resource as running, or be newer than the migration.

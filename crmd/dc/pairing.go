@@ -59,6 +59,11 @@ func (s *nodeStates) hasMigrateFrom(m migration, to *etree.Element) bool {
 	return status.NamesMigration(from, document.Get(to, "transition-key"))
 }
 
+// migrateToRecord returns the migrate_to record of an <lrm_resource> element, or nil.
+func migrateToRecord(records *etree.Element) *etree.Element {
+	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
+}
+
 // migrateFromRecord returns the migrate_from record of an <lrm_resource> element, or nil.
 func migrateFromRecord(records *etree.Element) *etree.Element {
 	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_from")
