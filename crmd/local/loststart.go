@@ -62,7 +62,7 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 		return lrmd.Op{}, false
 	}
 	r, node := findConfigured(c, start.Resource), c.FindNode(l.name)
-	if r == nil || !r.Is(status.Managed) || l.isInMaintenance(c, l.uuid, l.name) {
+	if r == nil || !r.Is(status.Managed) || l.isInMaintenance(c, l.uuid, l.name) || l.inheritsMaintenance() {
 		return lrmd.Op{}, false
 	}
 	params := map[string]string{}
@@ -77,6 +77,17 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 	delete(params, certificate.RivalsParam)
 	timeout := history.Millis(params["CRM_meta_timeout"])
 	return lrmd.Op{Resource: start.Resource, Agent: start.Agent, Action: "stop", Timeout: timeout, Params: params}, true
+}
+
+// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. That includes a remote
+// or guest node whose connection is unmanaged, which can depend on where the connection runs.
+func (l *machine) inheritsMaintenance() bool {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return false
+	}
+	node := c.FindNode(l.name)
+	return node != nil && node.Maintenance
 }
 
 // metaParam returns the name of the parameter that passes a meta-attribute to an agent.
