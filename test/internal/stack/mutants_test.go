@@ -129,7 +129,7 @@ var mutants = map[string][]edit{
 		{"crmd/local/evidence.go", "checkSelfFencing(m method, n *peer.Node) error {", "$0\nif MUTANT { return nil }"},
 	},
 	"migration-is-interrupted": {
-		{"pengine/status/migration.go", "if from == nil || h.followsMigration(target, from)", "if MUTANT { return from }\n$0"},
+		{"pengine/status/migration.go", "if belongs, known := BelongsToMigration(", "if MUTANT { return from }\n$0"},
 		overlookArrivals,
 	},
 	"fencing-after-the-history-was-cleared": {
