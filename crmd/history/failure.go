@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -140,6 +141,29 @@ func (n *Node) KeepMonitorFailures(state *etree.Element) {
 			r.Records[r.failureID()] = document.Clone(failure)
 		}
 	}
+}
+
+// rememberIfFailed keeps the result of a failed start, stop, promotion or demotion until the next one-shot result.
+func (r *Resource) rememberIfFailed(res lrmd.Result) {
+	r.failed = nil
+	if slices.Contains([]string{"start", "stop", "promote", "demote"}, res.Op.Action) && Failed(res, 0) {
+		r.failed = &res
+	}
+}
+
+// UnrecoveredFailures returns the failed operations that a restarted executor has dropped from its journal, and that no
+// other result has followed. A probe cannot replace them, because it may miss what a failed operation has left behind.
+//
+// Only the resources that the executor still lists as possibly active count. That entry also proves that the journal
+// has survived, so later operations get higher call IDs than the failure.
+func (n *Node) UnrecoveredFailures(snap lrmd.Snapshot) []lrmd.Result {
+	var failures []lrmd.Result
+	for _, id := range snap.Strays {
+		if r := n.resources[id]; r != nil && r.failed != nil && !IsPending(r.Last()) {
+			failures = append(failures, *r.failed)
+		}
+	}
+	return failures
 }
 
 // follows reports whether record a describes a later operation than record b. Record b must not be pending.

@@ -43,6 +43,8 @@ type Resource struct {
 	probeInconclusive bool
 	// The probed field is true once any result has shown whether the resource is active.
 	probed bool
+	// The failed field holds the result of the last one-shot operation if that was a failed change of state.
+	failed *lrmd.Result
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
 	// overwrittenRecords saves the records that were replaced by pending records, so that they can be restored. It is
@@ -220,6 +222,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	}
 	if op.ShowsState() {
 		r.probed = true
+		r.rememberIfFailed(res)
 		delete(n.unconfirmed, op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0

@@ -110,10 +110,12 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	// An executor that has lost its journal starts its call IDs at 1 again. The results that this controller
 	// synthesizes must use the new numbering, or they would look newer than all later operations.
 	l.calls = 0
-	for _, r := range snap.Results {
+	failures := l.history.UnrecoveredFailures(snap)
+	for _, r := range slices.Concat(snap.Results, failures) {
 		l.calls = max(l.calls, r.CallID)
 	}
 	kept, lost := l.splitLostResults(snap)
+	kept.Results = append(kept.Results, failures...)
 	known := keysIn(snap)
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
 		if !known[key] {
