@@ -80,6 +80,9 @@ type Subreaper struct {
 	// The Lingers callback receives the helper's process if the helper is still running after the agent has
 	// ended.
 	Lingers func(Process)
+	// If Handover is set, the agent keeps running when the helper's caller exits, and the helper saves the outcome in
+	// the file of that name. The next run of the same command returns the saved outcome instead of running again.
+	Handover string
 }
 
 // Probe reports whether the request is a probe, that is, a non-recurring monitor.

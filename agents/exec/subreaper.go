@@ -25,10 +25,13 @@ import (
 // it. Do not change its process name, its environment variables or killSignal.
 const (
 	subreaperName = "quorate-reaper"
+	// idleName is the name that ps shows for a subreaper whose program has ended.
+	idleName = "quorate-linger"
 	// These environment variables tell a subreaper its resource and action. Command-line arguments would be
 	// unsafe: resources are often named after their daemons, so an agent that runs "pkill -f" on the
 	// daemon's name would also kill the subreaper.
 	resourceVariable, actionVariable = "QUORATE_RESOURCE=", "QUORATE_ACTION="
+	handoverVariable                 = "QUORATE_HANDOVER="
 	// cancelSignal makes a subreaper cancel its run.
 	cancelSignal = syscall.SIGTERM
 	// killSignal makes a subreaper kill all of its descendants.
@@ -66,6 +69,9 @@ type subreaper struct {
 // runBelowSubreaper runs a program below a new subreaper. It returns false if the subreaper could
 // not be started, in which case the program has not run.
 func runBelowSubreaper(ctx context.Context, ck clock.Clock, c Command) (Outcome, bool) {
+	if out, ok := takeSavedOutcome(c); ok {
+		return out, true
+	}
 	started := ck.Wall()
 	s, err := startSubreaper(c.Subreaper)
 	if err != nil {
@@ -113,7 +119,7 @@ func startSubreaper(cfg *agents.Subreaper) (*subreaper, error) {
 	}
 	ours, theirs := os.NewFile(uintptr(fds[0]), "subreaper"), os.NewFile(uintptr(fds[1]), "caller")
 	defer theirs.Close()
-	env := []string{cfg.Mark, resourceVariable + cfg.Resource, actionVariable + cfg.Action, "GOMAXPROCS=1"}
+	env := []string{cfg.Mark, resourceVariable + cfg.Resource, actionVariable + cfg.Action, handoverVariable + cfg.Handover, "GOMAXPROCS=1"}
 	// This path names the running executable even after an upgrade has replaced its file.
 	p, err := realtime.StartProcess("/proc/self/exe", []string{subreaperName}, &os.ProcAttr{
 		Dir: "/", Env: env, Files: []*os.File{null, null, null, theirs},
@@ -179,6 +185,9 @@ func (s *subreaper) await(ctx context.Context, ck clock.Clock, c Command) (last 
 			}
 			continue
 		case <-cancel:
+			if c.Subreaper.Handover != "" && errors.Is(context.Cause(ctx), ErrCallerExits) {
+				return report{Ended: true, Outcome: Outcome{Cancelled: true}}, program
+			}
 		case <-timer.C():
 			if s.canceled {
 				return report{}, program

@@ -43,7 +43,7 @@ func subreaperMain() int {
 	if unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != nil {
 		return 1
 	}
-	_ = os.WriteFile("/proc/self/comm", []byte(subreaperName), 0) // Without a name, ps would show "exe".
+	setProcessName(subreaperName) // Without a name, ps would show "exe".
 	syscall.CloseOnExec(callerFD)
 	conn := os.NewFile(callerFD, "caller")
 	s := &supervisor{
@@ -62,20 +62,30 @@ func subreaperMain() int {
 		return 1
 	}
 	ctx, abandon := context.WithCancel(ctx)
+	defer abandon()
+	handover := valueIn(os.Environ(), handoverVariable)
 	go func() {
 		// The caller sends no more data, so this read returns only when the connection closes.
 		_, _ = conn.Read(make([]byte, 1))
 		close(s.callerGone)
-		abandon()
+		if handover == "" {
+			abandon()
+		}
 	}()
-	last := lastReport(c, s.run(ctx, c))
+	out, program := s.run(ctx, c)
+	last := lastReport(c, out)
 	last.Lingers = last.Lingers && reapChildren()
-	_ = s.out.Encode(last)
+	if s.out.Encode(last) != nil && handover != "" {
+		saveOutcome(handover, c, program, out)
+	}
 	if last.Lingers {
+		setProcessName(idleName)
 		s.linger()
 	}
 	return 0
 }
+
+func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
 // lastReport returns the final report for an outcome. The Lingers flag is set only if the program did not
 // succeed. After a success, any remaining processes are the service itself and need no tracking.
@@ -106,10 +116,11 @@ type supervisor struct {
 
 // run runs the program. Meanwhile it reaps the orphans that exit, because the program may be
 // waiting for their PIDs to disappear.
-func (s *supervisor) run(ctx context.Context, c Command) Outcome {
+func (s *supervisor) run(ctx context.Context, c Command) (Outcome, agents.Process) {
 	started, done := make(chan agents.Process), make(chan Outcome)
 	c.Started = func(p agents.Process) { started <- p }
-	go func() { done <- runChild(ctx, clock.Runtime(), c, s.killProgram) }()
+	kill := func(leader int) []int { return s.killProgram(ctx, leader) }
+	go func() { done <- runChild(ctx, clock.Runtime(), c, kill) }()
 	var program agents.Process
 	// Reap no orphans until the program's PID is known, so that the program is not reaped by mistake.
 	var exits <-chan os.Signal
@@ -123,22 +134,24 @@ func (s *supervisor) run(ctx context.Context, c Command) Outcome {
 				reapOrphans(program.PID)
 			}
 		case out := <-done:
-			return out
+			return out, program
 		}
 	}
 }
 
 // killProgram kills the program and returns the process groups that it killed. Normally it also kills the sessions
-// that the program created. It spares those sessions if the kill is due to a crash of the subreaper's caller. In that
+// that the program created. It spares those sessions if the run is canceled after its caller has exited. In that
 // case the program has not timed out, so one of them may hold a healthy service, which a later stop action can shut
 // down cleanly.
-func (s *supervisor) killProgram(leader int) []int {
+func (s *supervisor) killProgram(ctx context.Context, leader int) []int {
 	select {
 	case <-s.callerGone:
-		return killGroupsOfSession(leader)
+		if ctx.Err() != nil {
+			return killGroupsOfSession(leader)
+		}
 	default:
-		return killTree(leader)
 	}
+	return killTree(leader)
 }
 
 // linger waits until all descendants of the subreaper have exited. After killSignal arrives, it kills the subreaper's

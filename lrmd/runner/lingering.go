@@ -82,11 +82,15 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 	if len(changedBy(op)) == 0 {
 		return nil
 	}
-	return &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
+	s := &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
 		e.cfg.Log.Warn("a failed operation has left processes running; any that remain after the resource is stopped will be killed",
 			"resource", op.Resource, "action", op.Action, "parent_pid", p.PID)
 		e.lingering.add(p, op.Resource, op.Action)
 	}}
+	if outlastsExecutor(op.Action) {
+		s.Handover = e.handoverFile(op.Resource)
+	}
+	return s
 }
 
 // runConclusively runs an agent and makes sure that the leftover processes of an earlier failed operation
@@ -97,8 +101,13 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 // running, and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
 // may have changed the resource since the first run.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
-	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
-	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
+	began, timeout := e.cfg.Clock.Now(), req.Timeout
+	timeLeft := func(least time.Duration) time.Duration { return max(timeout-(e.cfg.Clock.Now()-began), least) }
+	if e.endInheritedRuns(ctx, req) {
+		req.Timeout = min(timeout, timeLeft(repeatTimeout))
+	}
+	e.dropSavedOutcome(req)
+	remnants := e.lingering.of(req.Instance)
 	first := c.Run(ctx, req)
 	e.endFailedMigrations(e.lingering.of(req.Instance))
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })
@@ -151,10 +160,13 @@ func (e *Executor) killRemnants(remnants []remnant) {
 
 // awaitRemnants waits until the leftover processes have exited, the timeout expires or ctx is canceled.
 func (e *Executor) awaitRemnants(ctx context.Context, remnants []remnant, timeout time.Duration) {
+	e.poll(ctx, timeout, func() bool { return !slices.ContainsFunc(remnants, func(r remnant) bool { return !r.isGone() }) })
+}
+
+// poll waits until done returns true, the timeout expires or ctx is canceled.
+func (e *Executor) poll(ctx context.Context, timeout time.Duration, done func() bool) {
 	deadline := e.cfg.Clock.Now() + timeout
-	for _, r := range remnants {
-		for !r.isGone() && ctx.Err() == nil && e.cfg.Clock.Now() < deadline {
-			<-e.cfg.Clock.NewTimer(remnantPoll).C()
-		}
+	for !done() && ctx.Err() == nil && e.cfg.Clock.Now() < deadline {
+		<-e.cfg.Clock.NewTimer(remnantPoll).C()
 	}
 }

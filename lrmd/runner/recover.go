@@ -46,7 +46,7 @@ func markOfNode(dir string) string {
 
 // killLeftOvers kills the agents that a crashed executor left running, including agents
 // that had been started but not yet recorded in the journal. It does not kill services
-// that the agents started.
+// that the agents started, or agents whose operations have been handed over.
 //
 // The agents are killed in parallel, because each unkillable one causes a wait. The controller cannot feed the
 // watchdog until the executor has started.
@@ -66,6 +66,9 @@ func (e *Executor) killLeftOvers(old journal.State) {
 		if !known {
 			origin.Changes = old.Unsettled()
 			origins[p] = origin
+		}
+		if known && slices.ContainsFunc(origin.Changes, e.isHandedOver) {
+			continue
 		}
 		// An agent usually dies of SIGPIPE when the executor crashes, but its children could still complete
 		// the operation. Kill them only if the run is known to be unfinished, because the children of a

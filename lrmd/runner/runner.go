@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/internal/clock"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
@@ -41,7 +42,7 @@ type Config struct {
 	Queue   queue.Config
 	// Dir is the directory for the journal. Its content must not survive a reboot.
 	Dir string
-	// CloseGrace is how long Close waits for running operations before it kills them.
+	// CloseGrace is how long Close waits for running operations before it kills them or hands them over.
 	CloseGrace time.Duration
 	Clock      clock.Clock
 	Log        *slog.Logger
@@ -67,7 +68,7 @@ type Executor struct {
 	journal *journal.Journal
 	procs   map[queue.Run]agentProcess
 	stuck   []agentProcess // agents that could not be killed
-	cancels map[queue.Run]context.CancelFunc
+	cancels map[queue.Run]context.CancelCauseFunc
 	watches map[*watch]struct{}
 	closing bool
 	broken  bool // the journal cannot be written; logged only once
@@ -93,7 +94,7 @@ func New(cfg Config) (*Executor, error) {
 		cfg: cfg, boot: hex.EncodeToString(id), metrics: newMetrics(cfg.Metrics),
 		events: make(chan func(), maxEvents), quit: make(chan struct{}), done: make(chan struct{}),
 		core: queue.New(cfg.Queue), journal: j, procs: map[queue.Run]agentProcess{},
-		cancels: map[queue.Run]context.CancelFunc{}, watches: map[*watch]struct{}{},
+		cancels: map[queue.Run]context.CancelCauseFunc{}, watches: map[*watch]struct{}{},
 	}
 	kernel := kernelBoot()
 	e.kernel, e.nodeMark = kernel, markOfNode(cfg.Dir)
@@ -131,7 +132,7 @@ func (e *Executor) loop() {
 			grace = e.cfg.Clock.NewTimer(e.cfg.CloseGrace).C()
 		case <-grace:
 			for _, cancel := range e.cancels {
-				cancel()
+				cancel(exec.ErrCallerExits)
 			}
 		}
 		if e.closing && len(e.cancels) == 0 {
@@ -218,7 +219,7 @@ func (e *Executor) apply(out []queue.Output) {
 			e.start(o)
 		case queue.Kill:
 			if cancel := e.cancels[o.Run]; cancel != nil {
-				cancel()
+				cancel(nil)
 			}
 		case queue.Report:
 			e.report(o.Result)
@@ -267,7 +268,7 @@ func (e *Executor) start(s queue.Start) {
 	if e.closing {
 		return
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancelCause(context.Background())
 	e.cancels[s.Run] = cancel
 	if text := s.Op.Params[certificate.Param]; text != "" {
 		e.cfg.Log.Info("executing", append(opAttrs(s.CallID, s.Op), "certificate", text)...)
@@ -279,7 +280,7 @@ func (e *Executor) start(s queue.Start) {
 	e.runs.Go(func() {
 		res, took := e.run(ctx, s)
 		e.post(func() { e.onRunFinished(s, res, took) })
-		cancel()
+		cancel(nil)
 	})
 }
 
@@ -338,7 +339,7 @@ func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Durat
 	e.metrics.observeRun(e.cfg.Classes, s.Op, r, took)
 	if e.closing && r.Status == agents.StatusCancelled {
 		e.logEnd(s, r, took, true)
-		return // Close killed the agent; the operation will be reported as lost
+		return // Close has given up waiting; the operation will be reported as lost
 	}
 	res := resultOf(r)
 	res.Ran = took

@@ -193,6 +193,8 @@ func TestOrderHoldsIfExecutorInterruptsDelayAgent(t *testing.T) {
 		{"start", "startdelay=25 stopdelay=0", "slow svc meta target-role=Stopped", "crash"},
 		{"start", "startdelay=25 stopdelay=0", "slow svc meta target-role=Stopped", "restart"},
 		{"stop", "startdelay=0 stopdelay=25", "svc slow", "nothing"},
+		{"stop", "startdelay=0 stopdelay=25", "svc slow", "crash"},
+		{"stop", "startdelay=0 stopdelay=25", "svc slow", "restart"},
 	} {
 		t.Run(tc.disturbance+" during "+tc.action, func(t *testing.T) {
 			c := newHookedCluster(t, "")
@@ -237,28 +239,41 @@ func TestFailedActivationCannotCompleteAfterRecovery(t *testing.T) {
 	}
 }
 
-func TestBlockAfterFailedStartSurvivesExecutorCrash(t *testing.T) {
-	c := newHookedCluster(t, hookedService+"op start on-fail=block meta target-role=Stopped"+preferNode3)
-	c.write("hook-start-node3", 0o644, "exit 1")
-	c.run(1, "crm resource start svc")
-	c.awaitOutput(1, "crm_mon -1", "blocked")
-	c.restartExecutorOfNode3(syscall.SIGKILL)
-	c.pause(6 * time.Second)
-	if nodes := c.activeNodes(); len(nodes) > 0 {
-		t.Errorf("the blocked service was started on %v", nodes)
+func TestBlockAfterFailedStartSurvivesExecutorRestart(t *testing.T) {
+	for _, disturbance := range []string{"crash", "restart"} {
+		t.Run(disturbance, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+"op start on-fail=block meta target-role=Stopped"+preferNode3)
+			c.write("hook-start-node3", 0o644, "exit 1")
+			c.run(1, "crm resource start svc")
+			c.awaitOutput(1, "crm_mon -1", "blocked")
+			executorDisturbances[disturbance](c)
+			c.pause(6 * time.Second)
+			if nodes := c.activeNodes(); len(nodes) > 0 {
+				t.Fatalf("the blocked service was started on %v", nodes)
+			}
+			c.run(1, "crm resource cleanup svc")
+			c.awaitService(3)
+		})
 	}
 }
 
 // A failed stop can leave a part of the service behind, although the daemon that a probe looks for has exited.
 func TestFailedStopIsFencedAlthoughDaemonHasExited(t *testing.T) {
-	c := newHookedCluster(t, hookedService+preferNode3)
-	c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 5s")
-	c.awaitIdle(1)
-	c.write("hook-stop-node3", 0o644, "rm active-node3; sleep 3; exit 1")
-	c.loadConfig(1, "location home svc 100: node1")
-	c.awaitCreation("ran-stop-node3")
-	c.pause(15 * time.Second)
-	if c.fencings() == 0 {
-		t.Errorf("node3 was not fenced, and the service runs on %v:\n%s", c.activeNodes(), c.run(1, "crm_mon -1f"))
+	for _, disturbance := range []string{"nothing", "crash", "restart"} {
+		t.Run(disturbance, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+preferNode3)
+			c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 5s")
+			c.awaitIdle(1)
+			c.write("hook-stop-node3", 0o644, "rm active-node3; sleep 3; exit 1")
+			c.loadConfig(1, "location home svc 100: node1")
+			c.awaitCreation("ran-stop-node3")
+			if disturb := executorDisturbances[disturbance]; disturb != nil {
+				disturb(c)
+			}
+			c.awaitService(1)
+			if c.fencings() == 0 {
+				t.Errorf("the service has moved, but node3 was not fenced:\n%s", c.run(1, "crm_mon -1f"))
+			}
+		})
 	}
 }

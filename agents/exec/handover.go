@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package exec
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/agents"
+)
+
+// This file lets a run outlast its caller. See the Handover field of [agents.Subreaper].
+
+// ErrCallerExits is the cause with which a process cancels its runs before it exits. A run that has a handover file
+// then returns as canceled, but its program keeps running. Any other run is canceled as usual.
+var ErrCallerExits = errors.New("the caller is exiting")
+
+// A savedOutcome is the content of a handover file.
+type savedOutcome struct {
+	Path    string
+	Args    []string
+	Program agents.Process
+	Outcome Outcome
+}
+
+// saveOutcome writes a handover file, unless the program was canceled or never started. If the file cannot be written,
+// the outcome stays unknown and the next caller runs the program again.
+func saveOutcome(file string, c Command, program agents.Process, out Outcome) {
+	if out.Cancelled || out.Err != nil {
+		return
+	}
+	b, err := json.Marshal(savedOutcome{Path: c.Path, Args: c.Args, Program: program, Outcome: out})
+	if err != nil || os.WriteFile(file, b, 0o600) != nil {
+		_ = os.Remove(file)
+	}
+}
+
+// takeSavedOutcome removes the command's handover file, and returns its outcome if it belongs to the same command.
+func takeSavedOutcome(c Command) (Outcome, bool) {
+	b, err := os.ReadFile(c.Subreaper.Handover)
+	if err != nil || os.Remove(c.Subreaper.Handover) != nil {
+		return Outcome{}, false
+	}
+	var saved savedOutcome
+	if json.Unmarshal(b, &saved) != nil || saved.Path != c.Path || !slices.Equal(saved.Args, c.Args) {
+		return Outcome{}, false
+	}
+	if saved.Outcome.Stuck && c.Started != nil {
+		c.Started(saved.Program) // The caller has to wait for that process to exit.
+	}
+	return saved.Outcome, true
+}
+
+// IsSupervising reports whether a subreaper is still running its program. Once it returns false, the subreaper will
+// no longer write its handover file.
+func IsSupervising(subreaper agents.Process) bool {
+	name, _ := os.ReadFile("/proc/" + strconv.Itoa(subreaper.PID) + "/comm")
+	return strings.TrimSpace(string(name)) != idleName && IsAlive(subreaper)
+}
+
+// CancelRun makes a subreaper kill the program that it is running.
+func CancelRun(subreaper agents.Process) { sendSignal(subreaper, cancelSignal) }
