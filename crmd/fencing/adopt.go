@@ -68,7 +68,7 @@ func (c *Coordinator) Adopt(
 func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device, timeout time.Duration) {
 	req := requestOf(e, timeout)
 	tries := c.log.attemptsOf(e.ID)
-	if len(tries) == 0 || !req.isFromCluster() {
+	if len(tries) == 0 || !req.isFromCluster() || c.Busy(req.Target) {
 		return
 	}
 	if last := tries[len(tries)-1]; last.answer != nil || m.hasRunner(last.Node) {
@@ -85,7 +85,7 @@ func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action,
 // known not to have rebooted. The device powers off or resets the target; cutting off storage is not enough, because
 // the other DC may have restored the access.
 func (c *Coordinator) awaitRun(m callContext, req Request, run attempt, levels func(action, target string) [][]Device) {
-	if req.Action == "on" || run.Action != req.Action || c.Busy(req.Target) || m.now >= run.overdue {
+	if req.Action == "on" || run.Action != req.Action || m.now >= run.overdue {
 		return
 	}
 	succeeded := run.answer != nil && run.answer.OK && !run.isOutdated

@@ -179,8 +179,13 @@ func (l *Log) Ended(a Answer) {
 // Outdate marks all device results and confirmations received so far for a target as out of date. Call it
 // when the target may be alive again. An empty target means all nodes.
 func (l *Log) Outdate(target string) {
-	l.dropConfirmations(target)
 	l.reported = withoutSuccesses(l.reported, target)
+	l.outdateObserved(target)
+}
+
+// outdateObserved is like [Log.Outdate], but keeps the runs that the members have reported in their votes.
+func (l *Log) outdateObserved(target string) {
+	l.dropConfirmations(target)
 	if target == "" {
 		l.epoch++ // Keep this node's own runs, because the DC checks their boot IDs.
 	} else {

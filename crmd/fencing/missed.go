@@ -10,8 +10,11 @@ import (
 
 // NoteMissedQuorum records that other nodes may have had quorum without this node until now. A node that was fenced
 // earlier may have rejoined them unnoticed, so all device runs ordered so far are marked as unreliable.
+//
+// The runs that members have reported stay valid, because a [RunReport] relies only on what its own node has seen. It
+// therefore does not matter whether a vote arrives before or after the quorum view of a merged ring.
 func (l *Log) NoteMissedQuorum() {
-	l.Outdate("")
+	l.outdateObserved("")
 	for i := range l.attempts {
 		l.attempts[i].predatesGap = true
 	}

@@ -172,17 +172,22 @@ func (c *Coordinator) Reconcile(
 	return out
 }
 
-// adoptReported waits for the reported runs that belong to none of this coordinator's operations. The node that
+// adoptReported waits for the reported runs that none of this coordinator's operations waits for. The node that
 // reported a run need not be among the runners, because its vote can arrive before the quorum view that lists it.
+//
+// A run is adopted even if this coordinator is fencing the same target. The coordinator's own run may have been ordered
+// without quorum, and then only the reported run can prove that the target is down.
 func (c *Coordinator) adoptReported(m callContext, levels func(action, target string) [][]Device, timeout time.Duration) {
 	for _, r := range c.log.reported {
+		if !c.mayAdopt(r.RunReport) {
+			continue
+		}
 		req := Request{
 			ID: r.Op, Target: r.Target, Action: r.Requested, Client: r.Client, Origin: r.Origin,
 			Timeout: timeout, BootID: r.BootID,
 		}
-		if !c.log.awaitsResult(r.Op) {
-			// Another partition has already ended the operation, without waiting for this run. That result cannot be
-			// changed, so create a new operation for the run.
+		if !c.log.awaitsResult(r.Op) || c.findRequest(r.Op) != nil {
+			// The operation has ended or continued without waiting for this run, so create a new operation for the run.
 			req.ID = r.ID
 		}
 		if !c.log.awaitsResult(req.ID) || r.Succeeded && (m.hasRunner(r.Target) || c.log.hasSuccessInTransit(r.Op)) {
@@ -197,6 +202,14 @@ func (c *Coordinator) adoptReported(m callContext, levels func(action, target st
 		}
 		c.awaitRun(m, req, run, levels)
 	}
+}
+
+// mayAdopt reports whether a reported run can be adopted beside the operations in progress. It cannot if one of them
+// already covers the run, or is switching the run's target on.
+func (c *Coordinator) mayAdopt(r RunReport) bool {
+	return c.findRequest(r.ID) == nil && !slices.ContainsFunc(c.sortedOps(), func(o *op) bool {
+		return o.runID == r.ID || o.req.Action == "on" && strings.EqualFold(o.req.Target, r.Target)
+	})
 }
 
 // awaitsResult reports whether an operation still has no final result, so that the log would accept one.

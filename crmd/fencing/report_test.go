@@ -54,6 +54,17 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 		{name: "operation that has failed in another partition", before: ended(Event{}), counts: true},
 		{name: "operation that was announced as abandoned", before: ended(Event{Abandoned: true}), counts: true},
 		{name: "earlier success", before: func(r *reportCase) { r.report.Succeeded = true }, counts: true},
+		{
+			name:   "quorum view arrives after the vote",
+			before: func(r *reportCase) { r.report.Succeeded = true },
+			after:  func(r *reportCase) { r.log.NoteMissedQuorum() },
+			counts: true,
+		},
+		{
+			name:   "members join after the vote",
+			before: func(r *reportCase) { r.report.Succeeded = true },
+			after:  func(r *reportCase) { r.log.Outdate("") },
+		},
 		{name: "no boot ID", before: func(r *reportCase) { r.report.BootID = "" }},
 		{name: "later boot", before: func(r *reportCase) { r.target = Target{BootID: "2", HasUpSince: true} }},
 		{name: "part of a level", before: func(r *reportCase) { r.level = []Device{{ID: "a"}, {ID: "b"}} }},
@@ -88,6 +99,42 @@ func TestDCAcceptsOnlyConclusiveReportedRuns(t *testing.T) {
 			}
 			if counts != tt.counts || len(adopted.Runs)+len(answered.Runs) > 0 {
 				t.Errorf("got %+v and %+v, want success %t and no run", adopted, answered, tt.counts)
+			}
+		})
+	}
+}
+
+func TestReportedRunIsAdoptedBesideAnotherOperation(t *testing.T) {
+	for _, tt := range []struct {
+		name, id, action string // the ID and the action belong to the DC's operation
+		boot             string // the target's boot ID in the report
+		want             string // the ID of the operation that succeeds, or "" for none
+	}{
+		{name: "same operation", id: "op", action: "reboot", boot: "1", want: "run"},
+		{name: "other operation", id: "own", action: "reboot", boot: "1", want: "op"},
+		{name: "earlier boot", id: "op", action: "reboot", boot: "0"},
+		{name: "target is being switched on", id: "own", action: "on", boot: "1"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := newReportCase()
+			r.report.BootID = tt.boot
+			c := r.coordinator()
+			c.Start(0, wall, Request{ID: tt.id, Target: "n1", Action: tt.action, BootID: "1"}, r.levels("", ""), r.runners)
+			for range 2 { // A second election must not adopt the run again.
+				r.log.Reported(0, "n2", []RunReport{r.report})
+				c.Reconcile(0, wall, r.levels, time.Minute, r.runners)
+			}
+			got := ""
+			for _, e := range c.Answered(0, wall, Answer{ID: "run", OK: true}, r.runners).Events {
+				if e.State == StateSuccess {
+					got += e.ID
+				}
+			}
+			if got != tt.want {
+				t.Errorf("the operation %q succeeded, want %q", got, tt.want)
+			}
+			if !c.Running() {
+				t.Error("the DC no longer waits for its own run")
 			}
 		})
 	}
