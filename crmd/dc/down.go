@@ -103,6 +103,17 @@ func (s *nodeStates) markRemoteDown(name string, then func(error)) {
 	s.writer.eraseHistory(name, then)
 }
 
+// recordRemoteFencings marks each fenced remote node as down if the CIB has not shown its fencing yet, as happens after
+// a refused write. The scheduler would otherwise fence the node again. A node no longer counts as fenced once it has
+// been contacted, or once a quorum may have existed without this controller.
+func (s *nodeStates) recordRemoteFencings() {
+	for _, r := range s.Nodes.All() {
+		if r.IsFenced() && !r.Recorded() && s.Remote(r.ID) != "" {
+			s.markRemoteDown(r.ID, nil)
+		}
+	}
+}
+
 // remove deletes a node's entries. If the CIB refuses, [nodeStates.retryWrites] tries again.
 func (s *nodeStates) remove(name string) {
 	b := &batch{then: func(err error) {

@@ -169,6 +169,7 @@ func (s *nodeStates) verifyCIB() {
 		s.restoreUnfencedNodes()
 	}
 	s.restoreRemoteStates()
+	s.recordRemoteFencings()
 	s.recordCutOffs()
 	s.syncQuorum()
 	s.syncNodeStates()
