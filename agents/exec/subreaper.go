@@ -87,6 +87,9 @@ func runBelowSubreaper(ctx context.Context, ck clock.Clock, c Command) (Outcome,
 		return Outcome{}, false
 	}
 	out := last.Outcome
+	if c.Subreaper.Handover != "" && !out.Cancelled {
+		_ = os.Remove(c.Subreaper.Handover)
+	}
 	switch {
 	case !last.Ended:
 		out, last.Lingers = killUnsupervised(program), true

@@ -75,11 +75,13 @@ func subreaperMain() int {
 	out, program := s.run(ctx, c)
 	last := lastReport(c, out)
 	last.Lingers = last.Lingers && reapChildren()
-	if s.out.Encode(last) != nil && handover != "" {
+	if handover != "" {
+		// Save the outcome even if the caller is alive, because it may hang and be killed before it reads the report.
 		saveOutcome(handover, c, program, out)
 	}
+	setProcessName(idleName)
+	_ = s.out.Encode(last)
 	if last.Lingers {
-		setProcessName(idleName)
 		s.linger()
 	}
 	return 0

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/lrmd/classes"
 )
 
 // The controller repeats a stop, promotion or demotion if the executor restarts while it runs. Killing the agent and
@@ -46,23 +47,39 @@ func (e *Executor) isHandedOver(resource string) bool {
 	return err == nil
 }
 
-// endInheritedRuns makes sure that no agent of an earlier executor runs beside the requested one. A repetition or a
-// monitor waits for such an agent. Any other action shows that the cluster has given up on it, so the agent is killed.
-// The method reports whether there was such an agent.
+// endInheritedRuns makes sure that no agent of an earlier executor runs beside the requested one, and reports whether
+// that is so. A repetition or a monitor waits for such an agent. Any other action shows that the cluster has given up
+// on it, so the agent is killed.
 func (e *Executor) endInheritedRuns(ctx context.Context, req agents.Request) bool {
-	runs := e.inheritedRuns(req.Instance)
-	for _, r := range runs {
+	for _, r := range e.inheritedRuns(req.Instance) {
 		if req.Action == r.action || req.Action == "monitor" {
 			e.cfg.Log.Info("waiting for an agent that the previous executor started", "resource", r.resource, "action", r.action)
-			e.poll(ctx, req.Timeout, r.hasAgentEnded)
-		}
-		if ctx.Err() == nil && !r.hasAgentEnded() {
+		} else {
 			e.cfg.Log.Warn("killing an agent that the previous executor started", "resource", r.resource, "action", r.action)
 			exec.CancelRun(r.subreaper)
-			e.poll(ctx, exec.UnkillableAfter+exitGrace, r.hasAgentEnded)
+		}
+		e.poll(ctx, req.Timeout, r.hasAgentEnded)
+	}
+	return len(e.inheritedRuns(req.Instance)) == 0
+}
+
+// runAfterHandover runs an operation of a resource for which [Executor.isHandedOver] is true.
+func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
+	if !e.endInheritedRuns(ctx, req) {
+		if ctx.Err() != nil {
+			return agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
+		}
+		return agents.Failed(agents.GenericError, agents.StatusTimeout, "an agent that the previous executor started is still running")
+	}
+	e.dropSavedOutcome(req)
+	if (req.Action == "stop" || req.Action == "demote") && e.isHandedOver(req.Instance) {
+		// Only a saved failure is final. The leftover processes of an earlier operation may have undone a success and
+		// exited while no executor was watching them.
+		if res := c.Run(ctx, req); !slices.Contains([]agents.ExitCode{agents.OK, agents.Degraded, agents.NotRunning}, res.Exit) {
+			return res
 		}
 	}
-	return len(runs) > 0
+	return e.runConclusively(ctx, c, req)
 }
 
 // dropSavedOutcome discards the saved outcome of a resource before a one-shot operation that cannot be its repetition.

@@ -101,13 +101,8 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 // running, and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
 // may have changed the resource since the first run.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
-	began, timeout := e.cfg.Clock.Now(), req.Timeout
-	timeLeft := func(least time.Duration) time.Duration { return max(timeout-(e.cfg.Clock.Now()-began), least) }
-	if e.endInheritedRuns(ctx, req) {
-		req.Timeout = min(timeout, timeLeft(repeatTimeout))
-	}
-	e.dropSavedOutcome(req)
-	remnants := e.lingering.of(req.Instance)
+	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
+	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
 	first := c.Run(ctx, req)
 	e.endFailedMigrations(e.lingering.of(req.Instance))
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })

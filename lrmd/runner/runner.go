@@ -292,6 +292,8 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 		res = agents.NoSuchName(s.Op.Action, "unknown agent class %q", s.Op.Agent.Class)
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
+	} else if e.isHandedOver(s.Op.Resource) {
+		res = e.runAfterHandover(ctx, c, e.buildRequest(s))
 	} else {
 		res = e.runConclusively(ctx, c, e.buildRequest(s))
 	}
