@@ -25,7 +25,7 @@ const (
 	lastBackoff  = 5 * time.Second
 	steadyAfter  = 10 * time.Second // the backoff is reset once a daemon has run this long
 	hangLimit    = 15 * time.Second // a daemon that sends no watchdog ping for this long is killed
-	killGrace    = 10 * time.Second // time to stop after SIGTERM, for all daemons but the controller
+	killGrace    = 15 * time.Second // time to stop after SIGTERM, except for crmd; it must exceed lrmd --grace
 )
 
 // A supervisor starts the daemons in order and stops them in reverse order.
