@@ -42,10 +42,18 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 			former = recorded
 		}
 	}
+	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
+	if recorded := document.Get(state, ContainerAttr); !adopted && recorded != "" && recorded != container {
+		// The node's own state outlasts the histories of the connection and the old container, which a restart of the
+		// host's stack erases.
+		isKnown := document.ByID(c.resourcesXML, "primitive", recorded) != nil || len(c.historiesOf(recorded)) > 0
+		if isKnown && mayHoldResources(state) {
+			return true
+		}
+	}
 	if adopted || len(connections) == 0 {
 		return false
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
 	if former != "" {
 		// If the old container was deleted from the configuration, wait until it has stopped, even if
 		// it is idle. Otherwise, the new connection might reach the old container.
