@@ -75,7 +75,8 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 	if (req.Action == "stop" || req.Action == "demote") && e.isHandedOver(req.Instance) {
 		// Only a saved failure is final. The leftover processes of an earlier operation may have undone a success and
 		// exited while no executor was watching them.
-		if res := c.Run(ctx, req); !slices.Contains([]agents.ExitCode{agents.OK, agents.Degraded, agents.NotRunning}, res.Exit) {
+		res := c.Run(ctx, req)
+		if succeeded := res.Exit == agents.OK || res.Exit == agents.Degraded && req.Action == "demote"; !succeeded {
 			return res
 		}
 	}

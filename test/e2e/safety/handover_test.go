@@ -177,3 +177,44 @@ func (c *cluster) stopExecutorOfNode3() {
 	})
 	c.signal(3, "lrmd", syscall.SIGKILL)
 }
+
+// Every run of the stop succeeds within its timeout, so a crash of the executor must not get the node fenced.
+func TestRepeatedSlowStopDoesNotFence(t *testing.T) {
+	for _, fault := range []string{"control", "crash"} {
+		t.Run(fault, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+"op stop timeout=20s"+preferNode3+"\nproperty cluster-delay=5s")
+			c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "stop)", "stop) touch stopping; sleep 18;", 1))
+			c.loadConfig(1, "location home svc 100: node1")
+			c.awaitCreation("stopping")
+			if disturb := handoverFaults[fault]; disturb != nil {
+				disturb(c)
+			}
+			c.awaitCreation("active-node1")
+			c.pause(time.Second)
+			if c.fencings() > 0 {
+				t.Errorf("node3 was fenced:\n%s", c.run(1, "crm_mon -1f"))
+			}
+		})
+	}
+}
+
+// A stop that exits with any code but 0 has failed, whether or not the executor crashes meanwhile.
+func TestHandoverKeepsUnusualFailureOfStop(t *testing.T) {
+	for _, code := range []string{"7", "190"} {
+		for _, fault := range []string{"control", "crash"} {
+			t.Run(code+"-"+fault, func(t *testing.T) {
+				c := newHookedCluster(t, hookedService+preferNode3)
+				c.write("hook-stop-node3", 0o644, "rm active-node3; sleep 3; exit "+code)
+				c.loadConfig(1, "location home svc 100: node1")
+				c.awaitCreation("ran-stop-node3")
+				if disturb := handoverFaults[fault]; disturb != nil {
+					disturb(c)
+				}
+				c.pause(10 * time.Second)
+				if c.fencings() == 0 {
+					t.Errorf("node3 was not fenced, and the service runs on %v", c.activeNodes())
+				}
+			})
+		}
+	}
+}
