@@ -25,7 +25,8 @@ import (
 // it. Do not change its process name, its environment variables or killSignal.
 const (
 	subreaperName = "quorate-reaper"
-	// idleName is the name that ps shows for a subreaper whose program has ended.
+	// idleName is the name that ps shows for a subreaper whose program has ended. [IsSupervising] depends on
+	// it, so it must not change between releases either.
 	idleName = "quorate-linger"
 	// These environment variables tell a subreaper its resource and action. Command-line arguments would be
 	// unsafe: resources are often named after their daemons, so an agent that runs "pkill -f" on the

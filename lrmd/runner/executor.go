@@ -93,7 +93,8 @@ func (e *Executor) Classes(ctx context.Context) ([]string, error) {
 func (e *Executor) Healthy(ctx context.Context) error { return e.runInLoop(ctx, func() {}) }
 
 // Close stops the executor. Running operations get the configured grace period and are
-// then killed and reported as lost. The next executor starts without any operation
+// then reported as lost. Their agents are killed, except for those of stops, promotions and demotions.
+// The next executor starts without any operation
 // history.
 func (e *Executor) Close() error {
 	e.once.Do(func() { close(e.quit) })
