@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 func sh(script string, args ...string) Command {
@@ -176,6 +177,10 @@ func (c recoveringClock) NewTimer(d time.Duration) clock.ChanTimer {
 }
 
 func TestRunRetriesAfterFileDescriptorShortage(t *testing.T) {
+	testkit.InOwnProcess(t, runUnderDescriptorLimit)
+}
+
+func runUnderDescriptorLimit(t *testing.T) {
 	(Runner{}).Run(t.Context(), sh("exit 0")) // open any lazily opened files before lowering the limit
 	var old unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &old); err != nil {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/internal/testkit"
 )
 
 func TestSpaceCheckDetectsFullAndReadOnlyDisks(t *testing.T) {
@@ -140,6 +142,10 @@ func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
 // Repeated failures to save must not delete the backups one after another. A save can keep failing even though the
 // disk has free space, for example because of a quota, and the daemon retries forever.
 func TestRepeatedSaveFailuresKeepOlderBackups(t *testing.T) {
+	testkit.InOwnProcess(t, saveUnderFileSizeLimit)
+}
+
+func saveUnderFileSizeLimit(t *testing.T) {
 	s := open(t, t.TempDir())
 	for e := range uint64(6) {
 		if err := s.Save(doc(e)); err != nil {
