@@ -19,8 +19,8 @@ import (
 const temporaryEntry = "kept until this removed node has been emptied or fenced"
 
 // syncRemoteEntries keeps [status.InUseAttr] set while a remote node may run resources, and deletes it once the node
-// is idle and has no configured connection. Call it before each scheduler run, when the CIB is up to date. The run does
-// not wait for these writes, so that a CIB that refuses them cannot block a recovery.
+// is idle and has no configured connection, or has become a guest. Call it before each scheduler run, when the CIB is up
+// to date. The run does not wait for these writes, so that a CIB that refuses them cannot block a recovery.
 func (s *nodeStates) syncRemoteEntries() {
 	if !s.Quorum.Quorate || s.DistrustsCIB() {
 		return
@@ -31,7 +31,7 @@ func (s *nodeStates) syncRemoteEntries() {
 		switch {
 		case s.removing[name]:
 		case status.IsMarkedInUse(s.Root, name):
-			if !s.DefinesRemote(name) && (kind == "container" || s.IsRemoteIdle(name)) {
+			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) {
 				s.unmarkRemote(name)
 			}
 		case kind == "remote" && s.Options.Bool("stonith-enabled") && !s.IsRemoteIdle(name):

@@ -170,6 +170,7 @@ func (c *Cluster) unpackResource(e *etree.Element, parent *Resource, instance st
 		r.Meta["clone"] = instance
 	}
 	c.collectMetaAttributes(r)
+	c.keepFormerContainer(r)
 	c.unpackMeta(r)
 	if role, ok := r.TargetRole(); ok {
 		r.NextRole = role

@@ -43,13 +43,8 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 		}
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
-	if recorded := document.Get(state, ContainerAttr); !adopted && recorded != "" && recorded != container {
-		// The node's own state outlasts the histories of the connection and the old container, which a restart of the
-		// host's stack erases.
-		isKnown := document.ByID(c.resourcesXML, "primitive", recorded) != nil || len(c.historiesOf(recorded)) > 0
-		if isKnown && mayHoldResources(state) {
-			return true
-		}
+	if recorded, isInUse := c.machineInUse(name); !adopted && isInUse && recorded != container {
+		return true
 	}
 	if adopted || len(connections) == 0 {
 		return false
@@ -62,6 +57,46 @@ func (c *Cluster) isFormerMachineInUse(name, container string) bool {
 	}
 	wasRemote := c.FindNode(name).IsRemote() && document.Get(state, AddressAttr) != ""
 	return wasRemote && mayHoldResources(state)
+}
+
+// machineInUse reports whether a remote or guest node's own records show that resources may run on its machine. If so,
+// it also returns the container of that machine, which is "" for a remote node. These records outlast the histories of
+// the connection and the container, which a restart of the host's stack erases.
+func (c *Cluster) machineInUse(name string) (container string, isInUse bool) {
+	state := document.ChildWith(c.statusXML, "node_state", "uname", name)
+	switch container = document.Get(state, ContainerAttr); {
+	case container != "":
+		isKnown := document.ByID(c.resourcesXML, "primitive", container) != nil || len(c.historiesOf(container)) > 0
+		return container, isKnown && mayHoldResources(state)
+	case !c.Options.FencingEnabled:
+		// Without fencing, nothing would ever correct the records of a remote node that is disconnected.
+		isConnected := slices.ContainsFunc(c.historiesOf(name), showsActive)
+		return "", document.Get(state, KindAttr) == "remote" && isConnected
+	case document.Get(state, KindAttr) == "remote":
+		return "", mayHoldResources(state)
+	}
+	isUnknown := document.Get(state, "absent") == "" && intAttr(state, "node_fenced", 0) == 0
+	return "", isUnknown && c.Options.StartupFencing && IsMarkedInUse(c.Root, name)
+}
+
+// keepFormerContainer postpones a change of the container meta-attribute of an explicit connection resource. It
+// restores the earlier value while resources may run on the node's former machine.
+func (c *Cluster) keepFormerContainer(r *Resource) {
+	configured := r.Meta["container"]
+	if configured == "" || r.Parent != nil || r.Meta["internal_rsc"] != "" || !isConnection(r.XML) || !c.IsRunByQuorate() {
+		return
+	}
+	former, isInUse := c.machineInUse(r.ID)
+	if !isInUse || former == configured {
+		return
+	}
+	c.warnf("%s becomes the guest node of %s once it has been emptied and disconnected; stop and start resource %s to do so",
+		r.ID, configured, r.ID)
+	c.Postponed = append(c.Postponed, configured)
+	r.Meta["container"] = former
+	if former == "" || document.ByID(c.resourcesXML, "primitive", former) == nil {
+		delete(r.Meta, "container") // The node can only be fenced with a device.
+	}
 }
 
 // connectedGuests maps the ID of each container to the names of its guest nodes whose connections may be active.

@@ -107,11 +107,12 @@ func TestGuestChangesKeepOneCopy(t *testing.T) {
 func TestConnectionOptionsKeepOneCopy(t *testing.T) {
 	t.Parallel()
 	for title, options := range map[string]string{
-		"control":  "op monitor interval=2s timeout=4s",
-		"stop":     "op monitor interval=2s timeout=4s on-fail=stop",
-		"block":    "op monitor interval=2s timeout=4s on-fail=block",
-		"restart":  "op monitor interval=2s timeout=4s on-fail=restart op start interval=0 timeout=2s",
-		"requires": "meta requires=quorum op monitor interval=2s timeout=4s op start interval=0 timeout=2s",
+		"control":   "op monitor interval=2s timeout=4s",
+		"stop":      "op monitor interval=2s timeout=4s on-fail=stop",
+		"block":     "op monitor interval=2s timeout=4s on-fail=block",
+		"restart":   "op monitor interval=2s timeout=4s on-fail=restart op start interval=0 timeout=2s",
+		"container": "meta container=vm\nprimitive vm ocf:pacemaker:Dummy meta target-role=Stopped",
+		"requires":  "meta requires=quorum op monitor interval=2s timeout=4s op start interval=0 timeout=2s",
 	} {
 		t.Run(title, func(t *testing.T) {
 			c := clusterWithService(t)
@@ -122,4 +123,23 @@ func TestConnectionOptionsKeepOneCopy(t *testing.T) {
 			c.checkOneCopy()
 		})
 	}
+}
+
+// A remote node's name is given to a container in maintenance mode, and all stacks restart. The service on the old
+// machine must not start elsewhere before that machine is fenced.
+func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
+	c := clusterWithService(t)
+	c.moveServiceToRemoteNode()
+	c.loadConfig(1, "property maintenance-mode=true")
+	c.awaitIdle(1)
+	c.run(2, "crm_resource --delete -r node4 -t primitive")
+	c.loadConfig(2, "primitive vm ocf:pacemaker:Dummy meta remote-node=node4 remote-addr=127.0.0.15 target-role=Stopped")
+	c.awaitIdle(1)
+	c.stop(1, 2, 3)
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.awaitIdle(1)
+	c.loadConfig(1, "property maintenance-mode=false")
+	c.checkOneCopy()
+	c.awaitOutput(1, "crm_resource --locate -r svc", "is running on")
 }
