@@ -108,3 +108,23 @@ func TestWriteDuringDowngradeIsNotLost(t *testing.T) {
 		t.Errorf("acknowledged with quorum: %v, want three writes", w.safe)
 	}
 }
+
+// A stopped cluster is upgraded. The outdated node starts first, and writes without quorum give it the highest version.
+func TestWriteSurvivesColdUpgradeAlthoughOutdatedNodeWritesAlone(t *testing.T) {
+	w := newRunningCluster(t, 3, withoutTerms)
+	w.quiet = true
+	outdated := w.nodes[2]
+	w.isolate(outdated)
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	for _, n := range w.nodes[:2] {
+		w.isolate(n)
+		w.crash(n)
+	}
+	w.upgrade(outdated)
+	w.commit(outdated, 3)
+	w.upgrade(w.nodes[0])
+	w.upgrade(w.nodes[1])
+	w.healAndDrain()
+	w.wantNothingLost()
+}

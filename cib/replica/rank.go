@@ -124,8 +124,15 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		return 0
 	})
 	if s[members[0]].Record.ID == "" {
+		// None of these documents has had a term, so every write that was acknowledged with quorum precedes its
+		// takeover. Later writes raise the version too, and must not outrank those.
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
-			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
+			x, y := s[a], s[b]
+			return cmp.Or(
+				compareBool(x.Quorate, y.Quorate),
+				compareEpochs(x.Record.inherited(x.Version), y.Record.inherited(y.Version)),
+				s.compareByVersion(a, b),
+			)
 		})
 	}
 	// Keep the documents from the latest major [term], because they contain every write that a majority of the

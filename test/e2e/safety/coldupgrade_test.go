@@ -21,6 +21,7 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 		before, policy string
 	}{
 		"upgrade with the default policy": {old, "stop"},
+		"upgrade":                         {old, "ignore"},
 		"only this build":                 {present, "ignore"},
 	} {
 		t.Run(title, func(t *testing.T) {
