@@ -4,6 +4,7 @@
 package fence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,11 +122,19 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	secrets := secret.Among(call.Params, params)
 	call.Params = params
+	ck := cmp.Or[clock.Clock](c.cfg.Exec.Clock, clock.Runtime())
+	began := ck.Now()
 	cmd, err := c.buildCommand(ctx, path, call)
 	if err != nil {
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid, "%v", err)
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
+	if call.Timeout > 0 {
+		// The caller counts the timeout from its request, so the time spent on the agent's metadata is part of it.
+		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
+			return agents.Failed(agents.GenericError, agents.StatusTimeout, "Fence agent did not return its metadata in time")
+		}
+	}
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {
 		// A separate process enforces the timeout, in case this one hangs or dies. A late agent could otherwise
