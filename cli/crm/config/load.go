@@ -95,6 +95,9 @@ func (c *Config) Update(list []grammar.Object) error {
 // apply passes each listed object to the add callback, with members before their groups and clones. The list must not
 // contain nested resources. If a call fails, apply restores the previous configuration.
 func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) error {
+	if err := c.checkRepeated(list); err != nil {
+		return err
+	}
 	before, stated := document.Clone(c.root), maps.Clone(c.stated)
 	slices.SortStableFunc(list, func(a, b grammar.Object) int { return cmp.Compare(loadOrder(a), loadOrder(b)) })
 	for _, o := range list {
@@ -108,6 +111,29 @@ func (c *Config) apply(list []grammar.Object, add func(grammar.Object) error) er
 		c.notes = slices.DeleteFunc(c.notes, func(text string) bool { return text == danglingNote(o) })
 	}
 	c.markRemoteNodes()
+	return nil
+}
+
+// checkRepeated warns of each definition that a later one in the same input replaces. It refuses a second fencing
+// topology, because a node that loses its levels can count as fenced while it still has power.
+func (c *Config) checkRepeated(list []grammar.Object) error {
+	seen := map[string]grammar.Object{}
+	var replaced []string
+	for _, o := range list {
+		if isOptions(o) || o.Kind.Name == "node" {
+			continue
+		}
+		if earlier, ok := seen[o.ID]; ok && !grammar.Alike(earlier.Element, o.Element) {
+			if o.Kind.Name == "fencing_topology" {
+				return errors.New("fencing_topology is defined more than once: put the levels of all nodes into one definition")
+			}
+			replaced = append(replaced, o.ID)
+		}
+		seen[o.ID] = o
+	}
+	for _, id := range replaced {
+		c.note("%s is defined twice, so its earlier definition is ignored", id)
+	}
 	return nil
 }
 
