@@ -85,6 +85,8 @@ func (c *Core) dispatchToNode(ev step.Event) bool {
 	case step.Fed:
 		c.node.Fed(ev)
 		c.node.SyncRecords()
+	case step.FenceTargetRejected:
+		c.node.FenceTargetRejected(ev)
 	case step.FenceRan:
 		c.node.FenceRan(ev.ID, ev.Op, cmp.Or(ev.Err, c.node.SentInVain(ev.ID)))
 	default:

@@ -60,12 +60,16 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 		switch {
 		case v.Quorum.Quorate && !c.keptQuorum(cc.Left):
 			c.noteMissedQuorum()
+			if len(cc.Joined) > 0 {
+				v.RejoinedRing = cc.Ring.Seq
+			}
 			if len(cc.Left) > 0 { // Members without a controller are checked in onQuorum.
 				c.node.NoteMissedOrders()
 			}
 		case len(cc.Joined) > 0 && (!v.Quorum.Quorate || v.MayHaveRivals()):
 			// The new members may have had quorum without this node. Record that now, because a fence device may return
 			// its result before the quorum view of the merged ring arrives.
+			v.RejoinedRing = cc.Ring.Seq
 			v.Fences.NoteMissedQuorum()
 			c.node.DoubtAccess()
 		}

@@ -271,6 +271,8 @@ func (e *Engine) executeAction(a step.Action) {
 		}
 	case step.RunFence:
 		e.wg.Go(func() { e.fence(x) })
+	case step.QueryFenceTarget:
+		e.wg.Go(func() { e.queryFenceTarget(x) })
 	case step.DescribeFence:
 		e.wg.Go(func() { e.describeFence(x) })
 	case step.CheckFence:

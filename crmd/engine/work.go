@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/crmd/fencer"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine"
@@ -117,6 +118,27 @@ func (e *Engine) fence(x step.RunFence) {
 		err = e.cfg.Fencer.Fence(ctx, x.Device, x.Run.Action, x.Run.Target, x.Run.Timeout)
 	}
 	e.post(step.FenceRan{ID: x.Run.ID, Op: x.Run.Op, Err: err})
+}
+
+// A targetChecker is a [Fencer] that can ask a device whether it controls a target.
+type targetChecker interface {
+	Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error
+}
+
+var _ targetChecker = (*fencer.Fencer)(nil)
+
+// queryFenceTarget runs during a fencing delay. It ignores errors of the device, because the device is asked again
+// when the delay ends.
+func (e *Engine) queryFenceTarget(x step.QueryFenceTarget) {
+	checker, ok := e.cfg.Fencer.(targetChecker)
+	if !ok {
+		return
+	}
+	err := checker.Knows(e.ctx, x.Device, x.Run.Target, x.Run.Delay)
+	var failure *fencing.Failure
+	if errors.As(err, &failure) && failure.Cause == fencing.NotItsTarget {
+		e.post(step.FenceTargetRejected{ID: x.Run.ID, Op: x.Run.Op, Err: err})
+	}
 }
 
 // recheckFence asks the state machine whether an order to run a fence device is still valid. If it returns an error,

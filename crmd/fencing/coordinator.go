@@ -324,18 +324,15 @@ func (c *Coordinator) resumeWaiting(m callContext) {
 }
 
 func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
-	options := c.deviceOn(node, st.device).Options
+	device := c.deviceOn(node, st.device)
 	r := Run{
 		ID: c.newID(), Op: o.req.ID,
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
-		Timeout: options.Timeout(st.action, o.req.Timeout),
+		Timeout: device.Options.Timeout(st.action, o.req.Timeout),
 	}
 	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {
-		r.DelayBase, r.DelayLimit = options.Delay(st.action, o.req.Target)
-		r.DelayBase += o.req.Delay
-		r.DelayLimit += o.req.Delay
-		o.req.Delay = 0
+		r.DelayBase, r.DelayLimit = o.delayOf(m.now, device, st.action)
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
 	if r.Action == "on" {

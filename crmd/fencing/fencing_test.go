@@ -101,6 +101,9 @@ func (s *script) step(t *testing.T, d *datadriven.TestData) string {
 		req := Request{ID: arg(t, d, "id"), Target: arg(t, d, "target"), Action: "reboot", Client: "crmd", Origin: "node1", Timeout: time.Minute}
 		d.MaybeScanArgs(t, "action", &req.Action)
 		d.MaybeScanArgs(t, "client", &req.Client)
+		if d.HasArg("delay") {
+			req.Delay, _ = time.ParseDuration(arg(t, d, "delay"))
+		}
 		return s.show(s.c.Start(s.now, wall, req, s.levels(req.Action, req.Target), s.runners))
 	case "ran":
 		a := Answer{ID: arg(t, d, "id")}

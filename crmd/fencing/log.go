@@ -265,6 +265,8 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 		if e.Action != "on" && !e.Back {
 			delete(l.failures, backoffKeyOf("on", e.Target))
 		}
+	case !strings.HasPrefix(e.Client, Controller):
+		// An administrator's failed test of a device must not delay the cluster's own first attempt.
 	case !e.Abandoned && !e.Joined && !e.Manual() && !e.Withdrawn():
 		l.countFailure(now, key)
 	}

@@ -48,6 +48,10 @@ type op struct {
 	runIfNoQuorum bool
 	// runRecalled is set if the current device run has been recalled.
 	runRecalled bool
+	// wasRefused is set if the node that received the last device run found its order obsolete.
+	wasRefused bool
+	// delayEnd is when the request's own delay ends. It is set by the first device run.
+	delayEnd time.Duration
 	// The superseded flag is set if this is an unfencing operation that overlaps with a fencing of the same target. Its
 	// remaining steps must not run, because they would undo the fencing.
 	superseded bool
@@ -180,6 +184,17 @@ func (l *level) pickRunner(st *step, target string, runners []Runner) (string, b
 	return "", false
 }
 
+// delayOf returns the range of the delay before a device runs. A device's delay applies only to its own targets. The
+// request's delay applies once, so a device that is rejected early leaves the rest of it to the next one.
+func (o *op) delayOf(now time.Duration, d Device, action string) (base, limit time.Duration) {
+	o.delayEnd, o.req.Delay = max(o.delayEnd, now+o.req.Delay), 0
+	if can, _ := d.Targets(o.req.Target); !can {
+		return 0, 0
+	}
+	base, limit = d.Options.Delay(action, o.req.Target)
+	return base + o.delayEnd - now, limit + o.delayEnd - now
+}
+
 // recordRun records that a node is running the current step.
 func (o *op) recordRun(node, runID string, deadline time.Duration) {
 	l := o.levels[0]
@@ -189,10 +204,10 @@ func (o *op) recordRun(node, runID string, deadline time.Duration) {
 
 // recordAnswer records the result of the device that was running.
 func (o *op) recordAnswer(a Answer) {
-	o.runID = ""
+	o.runID, o.wasRefused = "", a.Cause == Withdrawn
 	l := o.levels[0]
 	if a.OK {
-		l.worked = true
+		l.worked, o.delayEnd = true, 0
 		l.advance()
 		return
 	}

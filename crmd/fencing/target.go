@@ -182,6 +182,8 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.at > 0:
 		return "" // A level whose first step has run is never canceled halfway.
+	case o.wasRefused && o.req.Epoch != c.log.epoch && !slices.ContainsFunc(o.requests(), isFromClient):
+		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:
 		return o.minorityWhy(m)
 	}
@@ -195,6 +197,8 @@ func (o *op) whyUnneeded(t Target) string {
 	}
 	return o.req.whyUnneeded(t)
 }
+
+func isFromClient(r Request) bool { return !r.isFromCluster() }
 
 func supersededWhy(target string) string { return target + " is being fenced" }
 

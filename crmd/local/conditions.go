@@ -44,8 +44,9 @@ func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	return run.IfAbsent && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
-// whyOutOfReach returns a reason if a lack of quorum forbids running a fence device, and "" otherwise. No quorum is
-// needed to complete a fencing level that has begun, or for a fencing that a client in this partition has requested.
+// whyOutOfReach returns a reason if the cluster may not run a fence device on its own initiative, and "" otherwise.
+// A fencing level that has begun may always be completed, and so may a fencing that a client in this partition has
+// requested.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)
@@ -58,6 +59,9 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 		return ""
 	}
 	if n := l.Peers.ByName(run.Target); n != nil {
+		if run.Ring != 0 && run.Ring < l.RejoinedRing && !n.Online() {
+			return "another partition may have fenced " + run.Target + " since the order was sent"
+		}
 		return l.OutOfReach(n)
 	}
 	if run.IfNoQuorum || l.Quorum.Quorate || l.Options.Text("no-quorum-policy") == "ignore" {

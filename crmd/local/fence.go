@@ -53,8 +53,20 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	l.Fences.BeginOwn(l.Now.Mono, fencing.Attempt{
 		ID: f.ID, Op: f.Op, Device: f.Device, Target: f.Target, Action: f.Action, Timeout: f.Timeout, Delay: f.Delay,
 	}, l.bootToReport(f.Target))
+	if _, sure := devices[at].Targets(f.Target); !sure && f.Delay > 0 {
+		l.Emit(step.QueryFenceTarget(d.action))
+	}
 	l.delayed = append(l.delayed, d)
 	l.runDelayed()
+}
+
+// FenceTargetRejected ends a delayed run whose device does not control the target. The delay is meant to protect the
+// device's own targets, and would otherwise hold up both halves of a split cluster equally.
+func (l *Node) FenceTargetRejected(ev step.FenceTargetRejected) {
+	if at := slices.IndexFunc(l.delayed, func(d delayedRun) bool { return d.action.Run.ID == ev.ID }); at >= 0 {
+		l.delayed = slices.Delete(l.delayed, at, at+1)
+		l.FenceRan(ev.ID, ev.Op, ev.Err)
+	}
 }
 
 // OnFenceRecall handles the DC's request not to start the agent of a device run.

@@ -133,6 +133,9 @@ type (
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
+	// QueryFenceTarget asks a device whether it controls the target of a delayed run. If it does not, a
+	// [FenceTargetRejected] event arrives. There is no event otherwise.
+	QueryFenceTarget RunFence
 	// DescribeFence fetches a fence agent's metadata. The result arrives as a
 	// [FenceDescribed] event.
 	DescribeFence struct{ Agent string }
@@ -239,3 +242,5 @@ func (CheckAccess) action()  {}
 func (Feed) action()         {}
 
 func (DescribeFence) action() {}
+
+func (QueryFenceTarget) action() {}

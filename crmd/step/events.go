@@ -143,6 +143,8 @@ type (
 		Name    string // the name of the watchdog device
 		Err     error
 	}
+	// FenceTargetRejected is the negative answer to a [QueryFenceTarget] action.
+	FenceTargetRejected FenceRan
 	// FenceRan is the result of a [RunFence] action.
 	FenceRan struct {
 		ID, Op string
@@ -253,10 +255,12 @@ func (RemoteSilent) event()   {}
 func (RemoteLost) event()     {}
 func (RemoteLeaves) event()   {}
 func (FenceDescribed) event() {}
-func (AccessChecked) event()  {}
-func (FenceChecked) event()   {}
-func (Fed) event()            {}
-func (Abandon) event()        {}
+
+func (FenceTargetRejected) event() {}
+func (AccessChecked) event()       {}
+func (FenceChecked) event()        {}
+func (Fed) event()                 {}
+func (Abandon) event()             {}
 
 // Caller implements [Call].
 func (c Fence) Caller() Token { return c.Token }

@@ -73,6 +73,9 @@ type Cluster struct {
 	Member  messaging.MemberID // this controller, or zero while it is not in the group
 	Members []messaging.MemberID
 	Ring    messaging.RingID // the ring of the group's last configuration change
+	// RejoinedRing is the sequence number of the last ring in which this node met members that may have had quorum
+	// without it.
+	RejoinedRing uint64
 	// RingSince is when Ring last changed.
 	RingSince  time.Duration
 	Timeouts   step.RingTimeouts // zero until the shell has reported them

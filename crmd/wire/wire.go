@@ -199,6 +199,9 @@ type FenceRun struct {
 	// If IfNoQuorum is set, the order is withdrawn when the target is a member of a partition
 	// with quorum. Earlier releases ignore it.
 	IfNoQuorum bool `codec:",omitempty"`
+	// Ring is the sequence number of the DC's ring when it sent the order, which can be delivered in a later ring.
+	// Earlier releases neither set nor read it.
+	Ring uint64 `codec:",omitempty"`
 }
 
 // A FenceRecall asks the node that received a FenceRun not to start the fence agent. The run still ends only with a

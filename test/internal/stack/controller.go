@@ -315,6 +315,7 @@ func (c *controller) delegateAction(a step.Action) {
 		c.metadata(a)
 	case step.RunFence:
 		c.runFence(a)
+	case step.QueryFenceTarget: // A simulated device without a host list controls every node.
 	case step.DescribeFence:
 		c.deliver(answerStream, step.FenceDescribed{Agent: a.Agent, Info: describeFenceAgent(a.Agent)})
 	case step.CheckFence:
