@@ -151,6 +151,21 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
+// IsForeign reports whether the loaded file was written by another program or by hand, and thus has no digest.
+func (s *Store) IsForeign() bool { return s.digest == "" }
+
+// ReadLatest reads the file cib.xml of a directory and applies the changes that were logged after it. Unlike
+// [Store.Load], it changes nothing in the directory and does not fall back on backups.
+func ReadLatest(dir string) (*etree.Element, error) {
+	s := Store{dir: dir}
+	f, err := read(s.path())
+	if err != nil {
+		return nil, err
+	}
+	root, _ := s.replay(f, true, nil) // The daemon skips the same changes if the log is damaged.
+	return root, nil
+}
+
 // Ahead returns the size in bytes of the changes that are in the log but not yet in cib.xml. The result also includes
 // the size of the whole document if cib.xml has no digest, or if the document was loaded from another file.
 func (s *Store) Ahead() int { return s.pendingBytes }

@@ -205,6 +205,11 @@ func (e *Engine) load() (replica.Config, error) {
 		for _, n := range notes {
 			e.cfg.Log.Warn("problem while loading the CIB from disk", "what", n.Text, "file", n.File, "err", n.Err)
 		}
+		if root != nil && e.disk.store.IsForeign() {
+			if err := checkWritable(root); err != nil {
+				return stored, fmt.Errorf("the file cib.xml in %s is invalid; correct it, or move it away: %w", e.cfg.Dir, err)
+			}
+		}
 		e.disk.mark = replica.Mark(e.disk.store.Mark())
 		if len(notes) > 0 {
 			e.disk.mark = e.disk.mark.Doubted()
@@ -218,6 +223,14 @@ func (e *Engine) load() (replica.Config, error) {
 	}
 	stored.Snapshot, stored.SnapshotAge = e.snapshot.open(e.cfg.RunDir)
 	return stored, nil
+}
+
+// checkWritable returns an error if a document is too invalid for a controller to become its DC. Such a document must
+// not join the cluster, because it could win the merge and block all recovery.
+func checkWritable(root *etree.Element) error {
+	req := cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="check"/>`), DryRun: true}
+	_, err := operation.Apply(root, req, operation.Meta{File: true})
+	return err
 }
 
 // Close stops the engine. Clients get ErrClosed.
@@ -259,7 +272,7 @@ func (e *Engine) post(ctx context.Context, ev any) error {
 
 // run is the event loop. It is the only goroutine that uses the replica.
 func (e *Engine) run() {
-	defer e.stopTimers()
+	defer e.stopTimers("")
 	for {
 		select {
 		case <-e.ctx.Done():
@@ -354,6 +367,8 @@ func (e *Engine) runActions(actions []replica.Action) {
 			}
 		case *replica.StartTimer:
 			e.startTimer(a)
+		case *replica.StopTimer:
+			e.stopTimers(a.Name)
 		case *replica.Notice:
 			e.logNotice(a)
 		}
@@ -382,9 +397,13 @@ func (e *Engine) startTimer(a *replica.StartTimer) {
 	e.timers[name] = dampeningTimer{Timer: timer, deadline: deadline}
 }
 
-func (e *Engine) stopTimers() {
-	for _, t := range e.timers {
-		t.Stop()
+// stopTimers cancels the dampening timer of an attribute, or all such timers if the name is "".
+func (e *Engine) stopTimers(name string) {
+	for other, t := range e.timers {
+		if name == "" || name == other {
+			t.Stop()
+			delete(e.timers, other)
+		}
 	}
 }
 

@@ -252,11 +252,11 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// isRootUnchanged reports whether the root element has the same attributes and the same number of
+// isRootUnchanged reports whether the root element has the same attributes and the same kinds of
 // children as before the write. It ignores the version numbers. If neither the root nor the
 // configuration changed, the write affected only the status section and needs no validation.
 func (w *writer) isRootUnchanged() bool {
-	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
+	if !slices.EqualFunc(w.root.Child, w.old.Child, haveSameTag) || len(w.root.Attr) != len(w.old.Attr) {
 		return false
 	}
 	for i := range w.root.Attr {
@@ -270,6 +270,13 @@ func (w *writer) isRootUnchanged() bool {
 		}
 	}
 	return true
+}
+
+// haveSameTag reports whether two tokens are elements with the same tag, or neither is an element.
+func haveSameTag(a, b etree.Token) bool {
+	x, _ := a.(*etree.Element)
+	y, _ := b.(*etree.Element)
+	return x == y || x != nil && y != nil && x.Space == y.Space && x.Tag == y.Tag
 }
 
 func (w *writer) outcome(root *etree.Element, changed, config bool) Outcome {

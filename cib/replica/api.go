@@ -167,6 +167,9 @@ type StartTimer struct {
 	After time.Duration
 }
 
+// A StopTimer action cancels the named timer of a [StartTimer] action, or all such timers if Name is "".
+type StopTimer struct{ Name string }
+
 // Notice is an event to be logged. Its Name is a constant, and is also used as a metric label.
 type Notice struct {
 	Level int // 0 for info, 1 for warning, 2 for error
@@ -179,6 +182,7 @@ func (*Publish) action()    {}
 func (*Persist) action()    {}
 func (*Answer) action()     {}
 func (*StartTimer) action() {}
+func (*StopTimer) action()  {}
 func (*Notice) action()     {}
 func (*Discard) action()    {}
 func (*Checkpoint) action() {}

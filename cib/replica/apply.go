@@ -180,6 +180,7 @@ func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, eff
 
 // flush writes the dampened values of an attribute, or of all attributes if name is "".
 func (c *Core) flush(name string) {
+	c.act(&StopTimer{Name: name}) // A leftover timer would shorten the delay of the next update.
 	if c.negotiated.version < versionBatchedAttrs {
 		if err := c.applyAttrWrites(c.table.Flush(c.root, name), ""); err != nil {
 			c.notice(1, "cannot write a dampened node attribute to the CIB", "name", name, "err", err)

@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/beevik/etree"
@@ -18,6 +19,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/acl"
 	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/disk"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cli"
@@ -69,6 +71,12 @@ func openFile(sys *cli.IO, path, user string) (*file, error) {
 	}
 	if err != nil {
 		return nil, exit.Errorf(exit.DataErr, "%s: %w", path, err)
+	}
+	// In the daemon's directory, cib.xml can lack the latest changes. Rewriting it without them would lose them.
+	if target, err := filepath.EvalSymlinks(path); err == nil && out.mode.IsRegular() && filepath.Base(target) == "cib.xml" {
+		if latest, err := disk.ReadLatest(filepath.Dir(target)); err == nil {
+			out.root = latest
+		}
 	}
 	return out, nil
 }

@@ -50,7 +50,7 @@ type cibServer struct {
 	member  *member
 	calls   map[uint64]func(cib.Result, error)
 	lastID  uint64
-	timers  map[string]bool
+	timers  map[string]*replica.StartTimer
 	ticking bool
 	changes uint64 // the replica's change count at the last snapshot
 	unsaved *replica.Persist
@@ -60,7 +60,7 @@ type cibServer struct {
 }
 
 func startCIB(p *process) *cibServer {
-	s := &cibServer{process: p, calls: map[uint64]func(cib.Result, error){}, timers: map[string]bool{}}
+	s := &cibServer{process: p, calls: map[uint64]func(cib.Result, error){}, timers: map[string]*replica.StartTimer{}}
 	s.core = replica.Start(s.load())
 	s.keepSnapshot()
 	s.joinGroup()
@@ -114,6 +114,19 @@ func (s *cibServer) step(ev replica.Event) {
 	}
 }
 
+func (s *cibServer) startTimer(a *replica.StartTimer) {
+	if s.timers[a.Name] != nil {
+		return
+	}
+	s.timers[a.Name] = a
+	s.after(a.After, func() {
+		if s.timers[a.Name] == a {
+			delete(s.timers, a.Name)
+			s.step(&replica.TimerFired{Name: a.Name})
+		}
+	})
+}
+
 func (s *cibServer) act(a replica.Action) {
 	switch a := a.(type) {
 	case *replica.Multicast:
@@ -132,12 +145,11 @@ func (s *cibServer) act(a replica.Action) {
 			done(a.Result, a.Err)
 		}
 	case *replica.StartTimer:
-		if !s.timers[a.Name] {
-			s.timers[a.Name] = true
-			s.after(a.After, func() {
-				delete(s.timers, a.Name)
-				s.step(&replica.TimerFired{Name: a.Name})
-			})
+		s.startTimer(a)
+	case *replica.StopTimer:
+		delete(s.timers, a.Name)
+		if a.Name == "" {
+			clear(s.timers)
 		}
 	case *replica.Checkpoint:
 		s.saveSnapshot(a.Snapshot)
