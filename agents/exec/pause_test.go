@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // A pausedClock imitates a caller that is paused for a long time. Its timers have already expired
@@ -44,7 +45,7 @@ func TestPausedCallerDoesNotCauseProgramTimeout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if StartTime(service) == 0 || isKillPending(strconv.Itoa(service)) {
+	if StartTime(service) == 0 || procstate.IsKilled(service) {
 		t.Error("the service was killed")
 	} else {
 		_ = syscall.Kill(service, syscall.SIGKILL)

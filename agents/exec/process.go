@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/procstate"
 )
 
 // StartTime returns the start time of a process in clock ticks since boot. Together with
@@ -86,7 +87,7 @@ func KillLeftOver(p agents.Process) bool {
 		return false
 	}
 	defer func() { _ = unix.Close(fd) }()
-	killedBefore := isKillPending(strconv.Itoa(p.PID))
+	killedBefore := procstate.IsKilled(p.PID)
 	// Check the start time only after opening the pidfd, so that a match proves that the
 	// pidfd refers to the right process.
 	if StartTime(p.PID) != p.Start || !killSession(p.PID) {
@@ -113,7 +114,9 @@ func KillOrphans(p agents.Process, mark string) bool {
 	if p.PID <= 1 || StartTime(p.PID) != 0 {
 		return false
 	}
-	marked := hasMember(p, func(pid string) bool { return slices.Contains(readNULSeparated("/proc/"+pid+"/environ"), mark) })
+	marked := hasMember(p, func(pid int) bool {
+		return slices.Contains(readNULSeparated("/proc/"+strconv.Itoa(pid)+"/environ"), mark)
+	})
 	if !marked || !killSession(p.PID) {
 		return false
 	}
@@ -195,26 +198,18 @@ func awaitExit(pid int) {
 
 // GroupSurvives reports whether any process in p's process group or session has been sent SIGKILL but is
 // still alive. Such a process is usually blocked on a device.
-func GroupSurvives(p agents.Process) bool { return hasMember(p, isKillPending) }
+func GroupSurvives(p agents.Process) bool { return hasMember(p, procstate.IsKilled) }
 
 // hasMember reports whether the process group or session that p leads has a living member that
 // satisfies match.
-func hasMember(p agents.Process, match func(pid string) bool) bool {
+func hasMember(p agents.Process, match func(pid int) bool) bool {
 	if p.PID <= 1 {
 		return false
 	}
 	for pid, st := range readProcesses() {
-		if (st.pgrp == p.PID || st.sess == p.PID) && st.alive() && match(strconv.Itoa(pid)) {
+		if (st.pgrp == p.PID || st.sess == p.PID) && st.alive() && match(pid) {
 			return true
 		}
 	}
 	return false
-}
-
-func isKillPending(pid string) bool {
-	b, _ := os.ReadFile("/proc/" + pid + "/status")
-	_, rest, _ := strings.Cut(string(b), "\nShdPnd:\t")
-	mask, _, _ := strings.Cut(rest, "\n")
-	pending, _ := strconv.ParseUint(mask, 16, 64)
-	return pending&(1<<(syscall.SIGKILL-1)) != 0
 }

@@ -85,7 +85,9 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if join == nil {
 		return fmt.Errorf("%w: the first request on the stream must be a request to join a group", messaging.ErrInvalid)
 	}
-	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.isAdmin(stream.Context()) {
+	name := join.GetGroup()
+	isReserved := name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords
+	if isReserved && !s.isAdmin(stream.Context()) {
 		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it",
 			name, ipc.UserName)
 	}
@@ -103,6 +105,9 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	}
 	if err := stream.Send(&pb.JoinResponse{Self: wire.FromMember(g.Self())}); err != nil {
 		return err
+	}
+	if isReserved && pid != 0 {
+		go closeWhenKilled(ctx, int(pid), bus)
 	}
 	// The goroutine below ends when the stream ends, which is at the latest when this function
 	// returns.
