@@ -78,7 +78,7 @@ suite-upgrade:
 suite-watchdog:
 	E2E_WATCHDOG=1 $(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
 UNIT_SAFETY_TESTS = \
-	TestMoveSurvivesRestartsOfBothExecutors TestSlowMonitorsDoNotTimeEachOtherOut \
+	TestMoveSurvivesRestartsOfBothExecutors TestStopOutlastsExecutorUnderSystemd TestSlowMonitorsDoNotTimeEachOtherOut \
 	TestShutdownWithHealthyUnitsCausesNoFencing TestMachineShutdownKeepsTheOrderOfUnits \
 	TestUnitRunsOnceIfItsStopCommandIsSkipped TestUnitWithoutMainProcessRunsOnceIfItsStopFails \
 	TestSystemdStopWaitsForBoundUnits TestFailedUnitStopOutlastsExecutorRestart \

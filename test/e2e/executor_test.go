@@ -49,6 +49,35 @@ esac
 	}
 }
 
+// Debian's Delay agent answers "already stopped" if its stop is repeated. Under systemd too, the first stop must
+// therefore outlast the executor.
+func TestStopOutlastsExecutorUnderSystemd(t *testing.T) {
+	const delay = 25 * time.Second
+	for name, command := range map[string]string{
+		"crash":         "systemctl kill --kill-whom=main -s KILL quorate-lrmd",
+		"clean restart": "systemctl restart quorate-lrmd",
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithUnits(t, nil)
+			c.crmConfigure(c.Node(1), "primitive slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=25 op stop timeout=60s\n"+
+				"location home slow 100: node1")
+			c.awaitResourceOn("slow", c.Node(1))
+			c.awaitIdle()
+			began := time.Now()
+			c.run(c.Node(2), "crm_standby", "-N", "node1", "-v", "on")
+			c.awaitLine(c.Node(1), "pgrep -a sleep", "sleep 25")
+			c.run(c.Node(1), "sh", "-c", command)
+			c.awaitResourceOn("slow", c.Node(2))
+			if took := time.Since(began); took < delay {
+				t.Errorf("the resource moved after %v, but its stop takes %v", took, delay)
+			}
+			if r := c.Fence().Records(); len(r) > 0 {
+				t.Errorf("%s was fenced", r[0].Node)
+			}
+		})
+	}
+}
+
 // These monitors take turns, as they do on a busy disk or with a tool that has a global lock. Within the executor's
 // concurrency limit, each of them ends well before its timeout.
 func TestSlowMonitorsDoNotTimeEachOtherOut(t *testing.T) {
