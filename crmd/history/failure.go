@@ -151,6 +151,18 @@ func (r *Resource) rememberIfFailed(res lrmd.Result) {
 	}
 }
 
+// FailedAction returns the resource's last one-shot action if that was meant to change its state and has failed.
+// Otherwise it returns "".
+func (r *Resource) FailedAction() string {
+	last := r.Last()
+	action := document.Get(last, "operation")
+	if !slices.Contains([]string{"start", "stop", "promote", "demote", "migrate_to", "migrate_from"}, action) ||
+		IsPending(last) || isSuccess(last) {
+		return ""
+	}
+	return action
+}
+
 // UnrecoveredFailures returns the failed operations that a restarted executor has dropped from its journal, and that no
 // other result has followed. A probe cannot replace them, because it may miss what a failed operation has left behind.
 //

@@ -143,6 +143,12 @@ func (l *Node) OnFail(f *wire.Fail) {
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: "resource " + f.Resource + " is not known on " + m.name}})
 		return
 	}
+	if action := r.FailedAction(); action != "" {
+		// The simulated failure would replace the real one, and end the fencing or block that it has caused.
+		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name + "; clean up that failure first"
+		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
+		return
+	}
 	// Reuse the last call ID for the failure, so that the recovery's operations get higher IDs and count as later.
 	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
