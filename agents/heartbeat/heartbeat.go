@@ -73,7 +73,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	case "monitor", "status":
 		return s.call(ctx, "status")
 	case "start":
-		if r := s.call(ctx, "status"); r.Exit != agents.NotRunning {
+		if r := s.call(ctx, "status"); r.Exit == agents.OK || r.Status != agents.StatusDone {
 			return r
 		}
 		return s.call(ctx, "start")
@@ -94,6 +94,7 @@ type script struct {
 	path      string
 	req       agents.Request
 	remaining time.Duration
+	lastCode  int // the script's own exit code in the last call
 }
 
 func (s *script) call(ctx context.Context, action string) agents.Result {
@@ -105,21 +106,39 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 		s.remaining = max(s.remaining-o.Ended.Sub(o.Started), time.Millisecond)
 	}
 	return o.Result("Resource agent", s.path, s.req.Timeout, func(code int) agents.ExitCode {
+		s.lastCode = code
 		switch {
-		case action == "status" && !outputSaysRunning(string(o.Stdout)):
-			return agents.NotRunning
-		case action == "status" || code == 0:
+		case action == "status":
+			return statusOf(string(o.Stdout), code)
+		case code == 0:
 			return agents.OK
 		}
 		return agents.GenericError
 	})
 }
 
-// confirmsStopped reports whether the status action says that the resource is not running. Empty output does not
-// count as a confirmation, because it may come from a broken script.
+// statusOf interprets the output and the exit code of a status action.
+func statusOf(output string, code int) agents.ExitCode {
+	switch {
+	case outputSaysRunning(output):
+		return agents.OK
+	case code == 1 && strings.Contains(output, "ERROR") && !outputSaysStopped(output):
+		return agents.GenericError // This is how Heartbeat's wrappers of OCF agents report an unhealthy service.
+	}
+	return agents.NotRunning
+}
+
+// confirmsStopped reports whether the status action says that the resource is not running. Empty output or an error
+// does not count as a confirmation, because it may come from a broken script or a hung service.
 func (s *script) confirmsStopped(ctx context.Context) bool {
 	r := s.call(ctx, "status")
-	return r.Exit == agents.NotRunning && len(bytes.TrimSpace(r.Stdout)) > 0
+	hasAnswered := len(bytes.TrimSpace(r.Stdout)) > 0 && slices.Contains([]int{0, 3, 7}, s.lastCode)
+	return r.Exit == agents.NotRunning && (hasAnswered || outputSaysStopped(string(r.Stdout)))
+}
+
+func outputSaysStopped(output string) bool {
+	output = strings.ToLower(output)
+	return strings.Contains(output, "stopped") || strings.Contains(output, "not running")
 }
 
 // positionalArgs converts the numbered parameters to positional arguments. Missing numbers

@@ -178,6 +178,9 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 	// Record the disk in the resource's state file. If the mount table cannot be read now, the next monitor will
 	// record the disk.
 	if list, err := readMounts(); err == nil {
+		if _, mounted := mountAt(list, f.dir); !mounted {
+			return c.fail(agents.GenericError, "mount did not mount %s on %s: remove options such as nofail and bg to see why", f.device, f.dir)
+		}
 		c.claimDisk(f, list)
 	}
 	return agents.OK

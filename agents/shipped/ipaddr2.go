@@ -185,6 +185,10 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	nic := link.Attrs().Name
+	if isVisible, err := a.matchesLink(link.Attrs().Index); err == nil && !isVisible {
+		// Neither the monitor nor the stop would find the address there.
+		return c.fail(agents.GenericError, "the route to %s leads to %s: set parameter nic to choose an interface", a.ip, nic)
+	}
 	if _, err := a.interfaceLabel(nic); err != nil {
 		return c.failNotConfigured("%v", err)
 	}
