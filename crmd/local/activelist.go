@@ -27,7 +27,7 @@ func (l *machine) unconfigured(ids []string) []string {
 		if base := status.StripInstance(id); base != id {
 			id = base + ":0" // An instance beyond clone-max is not forgotten, because its clone is still configured.
 		}
-		return config.IsConfigured(id, l.on != 0)
+		return config.IsConfigured(id, true) // A resource that has moved into a bundle is still configured.
 	})
 }
 

@@ -16,7 +16,12 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 			return collectiveFlags(a, k.children, n)
 		}
 	}
-	flags := collectiveFlags(a, b.bundle.containers(), n)
+	parts := b.bundle.containers()
+	if k := b.bundle.child; k != nil && (a.task == taskStop || a.task == taskStopped) && b.s.c.IsRunByQuorate() {
+		// An instance that runs outside the replicas, for example on a host, stops as a part of the bundle too.
+		parts = slices.Concat(parts, slices.DeleteFunc(slices.Clone(k.children), func(r *rsc) bool { return !r.Is(status.Removed) }))
+	}
+	flags := collectiveFlags(a, parts, n)
 	if b.isCompletedStart(a) && !slices.ContainsFunc(b.bundle.child.children, (*rsc).canStart) {
 		a.clear(runnable)
 		flags &^= runnable

@@ -94,6 +94,16 @@ func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	return len(list) > 0
 }
 
+// isLeftBehind reports whether the action is a monitor from the history of a node that its resource is leaving. Such
+// a monitor would fail if an ordering started it again. The result is always false for a CIB that comes from Pacemaker.
+func (a *action) isLeftBehind() bool {
+	if !a.is(optional) || a.task == taskCancel || a.intervalMS() == 0 || !a.rsc.s.c.IsRunByQuorate() {
+		return false
+	}
+	expected, _ := a.meta.lookup("op_target_rc")
+	return expected != "7" && a.rsc.Is(status.Managed) && a.rsc.node() != a.node
+}
+
 // monitoredRole returns the role that the resource will have when its recurring operations run. That is
 // normally its next role. A promoted instance that is unmanaged stays promoted, even if the scheduler
 // chose another role.

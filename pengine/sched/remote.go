@@ -101,8 +101,7 @@ func (s *scheduler) orderRemoteConnections() {
 		return
 	}
 	for _, a := range slices.Backward(s.actions) {
-
-		if a.rsc == nil {
+		if a.rsc == nil || a.isLeftBehind() {
 			continue
 		}
 		if a.rsc.Is(status.IsConnection) && a.task == taskClear {

@@ -22,9 +22,22 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
 		switch {
 		case c.hasResult(n, e.ID):
-		case c.IsConfigured(e.ID, n.Remote):
+		case c.isProbedOn(e.ID, n):
 			n.Unprobed = append(n.Unprobed, e.ID)
 		case e.Type != "": // a resource cannot be stopped if its agent is unknown
+			n.removedUnprobed = append(n.removedUnprobed, e)
+		}
+	}
+}
+
+// unpackActiveListOfRemovedGuest finds the resources that cannot be probed on a guest node that is no longer configured.
+// Such a node is created from its connection's history, after the other nodes' lists have been read.
+func (c *Cluster) unpackActiveListOfRemovedGuest(n *Node, state *etree.Element) {
+	if !n.IsGuest() || !n.Connection.Is(Removed) || len(n.removedUnprobed) > 0 || !c.WasInUse(n) {
+		return
+	}
+	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
+		if !c.hasResult(n, e.ID) && !c.isProbedOn(e.ID, n) && e.Type != "" {
 			n.removedUnprobed = append(n.removedUnprobed, e)
 		}
 	}
@@ -59,6 +72,12 @@ func (c *Cluster) IsConfigured(historyID string, remote bool) bool {
 	}
 	runsInContainer := r.InBundle() && r.Top(false).Variant == Clone
 	return r.Variant == Primitive && (remote || !runsInContainer)
+}
+
+// isProbedOn is like [Cluster.IsConfigured], but knows that a bundle's primitive is probed only in its own containers.
+func (c *Cluster) isProbedOn(historyID string, n *Node) bool {
+	r := c.FindResource(StripInstance(historyID)+":0", MatchExact)
+	return c.IsConfigured(historyID, r != nil && r.InBundle() && r.Top(true).Bundle.HasNode(n))
 }
 
 // withAssumedHistories returns the node_state to unpack for a node. A node may list a resource as active although

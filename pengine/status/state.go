@@ -379,6 +379,7 @@ func (c *Cluster) unpackHistories(ready func(*Node) bool) bool {
 		if n.Remote {
 			c.determineRemoteOnline(n)
 			c.unpackRemoteAttrs(n, e)
+			c.unpackActiveListOfRemovedGuest(n, e)
 		}
 		n.unpacked = true
 		c.unpackHistory(n, c.withAssumedHistories(n, e))

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// Parts of the scripts in this file.
+const (
+	beginMaintenance = "|load property maintenance-mode=true|idle"
+	endMaintenance   = "|load property maintenance-mode=false|idle"
+	refreshAll       = "|crm resource refresh|idle"
+	renameBundle     = `|edit "box" "crate" 127.0.0.21 127.0.0.31`
+	serviceAndApp    = "primitive svc ocf:test:traced params serves=up.app op monitor interval=60s\nprimitive app ocf:test:traced\n"
+	bundleAndApp     = serviceAndApp + serviceBundle + "order o Mandatory: box app|sh echo 4 >slow.stop.app"
+)
+
+// A running service is put into a bundle in maintenance mode. A refresh or cleanup must not make the cluster forget
+// the copy on the host.
+func TestBundledServiceIsNotForgottenOnItsHost(t *testing.T) {
+	const wrap = beginMaintenance + "|load " + serviceBundle
+	runNestedCases(t, map[string]string{
+		"control": tracedService + wrap + endMaintenance,
+		"refresh": tracedService + wrap + refreshAll + endMaintenance,
+		"cleanup": tracedService + "|sh touch fail.monitor.svc|event start svc|idle" + wrap + "|crm resource cleanup|idle" + endMaintenance,
+		"promoted": tracedDatabase + "clone dbs db meta promotable=true" + beginMaintenance +
+			"|crm -F configure delete dbs|load " + databaseBundle + refreshAll + endMaintenance,
+	})
+}
+
+// A bundle is renamed in maintenance mode. Its service must not start in the new container while it runs in the old one.
+func TestBundledServiceWaitsForItsFormerContainer(t *testing.T) {
+	const rename = tracedService + serviceBundle + "|sh echo 6 >slow.stop.box-podman-0" + beginMaintenance + renameBundle
+	runNestedCases(t, map[string]string{
+		"control": rename + endMaintenance,
+		"refresh": rename + refreshAll + endMaintenance,
+	})
+}
+
+// A service stops because it moves into a bundle, or into another one. Its dependent must stop first.
+func TestBundledServiceStopsAfterItsDependent(t *testing.T) {
+	runNestedCases(t, map[string]string{
+		"control": bundleAndApp + `|edit image="i" image="j"|idle|event stop svc`,
+		"wrapped": serviceAndApp + "order o Mandatory: svc app|sh echo 4 >slow.stop.app|load " + serviceBundle + "|idle",
+		"renamed": bundleAndApp + renameBundle + "|idle",
+	})
+}
+
+// Raising replicas-per-host must not stop the service under its dependent, or leave it down while it is shown as started.
+func TestBundledServiceSurvivesMoreReplicasPerHost(t *testing.T) {
+	script := func(count string) string {
+		return bundleAndApp + "|load bundle box podman image=i replicas-per-host=" + count +
+			" network ip-range-start=127.0.0.21 primitive svc|idle|sleep 10|sh ls up.svc.*"
+	}
+	runNestedCases(t, map[string]string{"control": script("1"), "two": script("2")})
+}
+
+// The node that holds a remote node's connection dies, so a replica on the remote node is restarted. The cluster must
+// not monitor the container that it has just stopped. With on-fail=fence, that gets the healthy remote node fenced.
+func TestBundledServiceIsNotMonitoredAfterItsStop(t *testing.T) {
+	const bundle = tracedRemote + tracedDatabase +
+		"bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
+		"location far box 500: node4\nlocation lead box role=Promoted 100: node4\nlocation away box -inf: node3\n" +
+		"op_defaults on-fail=fence"
+	const check = "|sleep 4|never fencing node4"
+	runNestedCases(t, map[string]string{
+		"control":     bundle + "|stop 3" + check,
+		"holder dies": bundle + "|off 3|event fenced node3" + check,
+	})
+}
+
+// An ordinary service leaves a remote node in the transition in which the node's connection moves. Its monitor must
+// not run there after its stop.
+func TestServiceIsNotMonitoredOnTheRemoteNodeThatItLeft(t *testing.T) {
+	const config = tracedRemote + "primitive svc ocf:test:traced op monitor interval=10s on-fail=fence\nlocation far svc 200: node4\n"
+	const base = "primitive base ocf:test:traced\nlocation only base rule -inf: #uname ne node3\norder o Mandatory: base svc"
+	const rival = "primitive rival ocf:test:traced\nlocation first rival 9000: node3\nlocation second rival 5000: node4\n" +
+		"colocation apart -inf: svc rival"
+	const check = "|sleep 14|never fencing node4"
+	runNestedCases(t, map[string]string{
+		"control":     config + "|off 3|event fenced node3" + check,
+		"stops":       config + base + "|off 3|event fenced node3" + check,
+		"holder dies": config + rival + "|off 3|event fenced node3" + check,
+		"standby":     config + rival + "|crm node standby node3" + check,
+	})
+}

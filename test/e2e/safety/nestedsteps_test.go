@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/bare"
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// tracedAgent is the agent of fake services, containers and virtual machines. It keeps the files up.RESOURCE.MACHINE
+// and top.RESOURCE.MACHINE while a resource is active and promoted. A guest's machine is called CONTAINER@HOST.
+// The files slow.ACTION.RESOURCE and fail.ACTION.RESOURCE delay an action and make it fail once.
+const tracedAgent = `#!/bin/sh
+cd @DIR@
+r=${OCF_RESOURCE_INSTANCE%:*} m=${QUORATE_ROOT##*/} a=$1
+note() { [ $a = monitor ] || echo "$(date +%M:%S.%1N) $a $r $m $*" >>events.log; }
+has() { [ -e "$1" ]; }
+case $a in meta-data)
+	echo '<resource-agent name="traced"><version>1.1</version><parameters/><actions/></resource-agent>'; exit ;;
+esac
+ip=$OCF_RESKEY_guest
+[ -z "$OCF_RESKEY_run_cmd" ] || ip=$(echo "$OCF_RESKEY_run_opts" | sed 's/.* -p \(127[0-9.]*\):.*/\1/')
+if [ -e slow.$a.$r ]; then note begins; sleep $(cat slow.$a.$r); fi
+for f in fail.$a.$r fail.$a.$r.$m; do
+	if [ -e $f ]; then rm $f; note fails; exit 1; fi
+done
+case $a in
+start)
+	[ -n "$OCF_RESKEY_many" ] || has up.$r.$m || ! has up.$r.* || note VIOLATION: already up.$r.*
+	[ -z "$OCF_RESKEY_needs" ] || has $OCF_RESKEY_needs.* || note VIOLATION: no $OCF_RESKEY_needs
+	if [ -n "$ip" ] && ! has up.$r.$m; then
+		mkdir -p $r@$m/etc; cp -a node1/etc/pacemaker $r@$m/etc
+		env -i PATH="$PATH" QUORATE_ROOT=@DIR@/$r@$m OCF_RA_PATH=@DIR@/ocf \
+			setsid @BIN@/remoted -root @DIR@/$r@$m -address $ip >>$r.log 2>&1 </dev/null &
+		echo $! >up.$r.$m
+	fi
+	touch up.$r.$m
+	[ -z "$OCF_RESKEY_many" ] || @BIN@/quorate crm_attribute -N $OCF_RESKEY_CRM_meta_on_node -l reboot -n master-$r -v 10 ;;
+stop)
+	[ -z "$OCF_RESKEY_serves" ] || ! has $OCF_RESKEY_serves.* || note VIOLATION: still $OCF_RESKEY_serves.*
+	[ ! -s up.$r.$m ] || kill -9 $(cat up.$r.$m)
+	rm -rf up.$r.$m top.$r.$m up.*.$r@$m top.*.$r@$m $r@$m ;;
+promote)
+	has top.$r.$m || ! has top.$r.* || note VIOLATION: already top.$r.*
+	touch top.$r.$m ;;
+demote)
+	[ -z "$OCF_RESKEY_leads" ] || ! has $OCF_RESKEY_leads.* || note VIOLATION: still $OCF_RESKEY_leads.*
+	rm -f top.$r.$m ;;
+monitor) has top.$r.$m && exit 8; has up.$r.$m || exit 7 ;;
+esac
+note
+`
+
+// tracedSwitch is a fence agent that takes three seconds, and then has the test cut the target's power.
+const tracedSwitch = `#!/bin/sh
+cd @DIR@
+in=$(cat)
+case $in in
+*action=off* | *action=reboot*)
+	n=$(echo "$in" | sed -n 's/^nodename=//p')
+	echo "$(date +%M:%S.%1N) fencing $n" >>events.log
+	sleep 3; touch cut.$n
+	while [ -e cut.$n ]; do sleep 0.1; done
+	echo "$(date +%M:%S.%1N) fenced $n" >>events.log ;;
+*) echo '<resource-agent name="fence_recorded"><parameters/><actions>
+<action name="off"/><action name="reboot"/><action name="monitor"/></actions></resource-agent>' ;;
+esac
+`
+
+func (c *cluster) matching(pattern string) []string {
+	files, _ := filepath.Glob(c.path(pattern)) // The patterns are valid.
+	return files
+}
+
+// cutPower turns off a node together with its guests.
+func (c *cluster) cutPower(node int) {
+	c.powerOff(node)
+	for _, root := range c.matching("*@" + name(node)) {
+		for _, pid := range bare.Processes(root, "") {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // The process may have exited already.
+		}
+	}
+	for _, file := range c.matching("*[.@]" + name(node)) {
+		c.check(os.RemoveAll(file))
+	}
+}
+
+// serveSwitch carries out the fence agent's requests until done returns true or the time is up.
+func (c *cluster) serveSwitch(d time.Duration, done func() bool) bool {
+	for end := time.Now().Add(d); time.Now().Before(end); c.pause(100 * time.Millisecond) {
+		for n := 1; n <= 4; n++ {
+			if len(c.matching("cut."+name(n))) > 0 {
+				c.cutPower(n)
+			}
+		}
+		if done() {
+			return true
+		}
+	}
+	return false
+}
+
+// runNestedCases runs each script on its own cluster. A script is a configuration and steps, separated by "|".
+func runNestedCases(t *testing.T, scripts map[string]string) {
+	t.Parallel()
+	for title, script := range scripts {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3, "token: 3000")
+			fill := strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace
+			key := string(lab.NewKey())
+			for n := 1; n <= 4; n++ {
+				c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+				c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, fill(tracedSwitch))
+			}
+			for _, agent := range []string{"test/traced", "heartbeat/podman", "heartbeat/IPaddr2"} {
+				c.write("ocf/"+agent, 0o755, fill(tracedAgent))
+			}
+			c.start(1, 2, 3)
+			c.runNestedStep("remote")
+			c.awaitOnline(1, 2, 3)
+			defer func() {
+				status, _ := c.try(2, "crm_mon -1r --exclude=summary")
+				t.Logf("\n%s%s\n%s", c.read("events.log"), strings.ReplaceAll(strings.Join(c.matching("*p.*.*"), " "), c.dir+"/", ""), status)
+			}()
+			steps := strings.Split(script, "|")
+			c.loadConfig(2, fenceDevice+"rsc_defaults resource-stickiness=1\n"+steps[0])
+			c.runNestedStep("idle")
+			c.write("events.log", 0o644, "")
+			for _, step := range steps[1:] {
+				c.runNestedStep(strings.TrimSpace(step))
+			}
+			if strings.Contains(c.read("events.log"), "VIOLATION") {
+				t.Error("an agent saw a violation of G1")
+			}
+		})
+	}
+}
+
+func (c *cluster) runNestedStep(step string) {
+	verb, rest, _ := strings.Cut(step, " ")
+	n, _ := strconv.Atoi(rest)
+	isOK := true
+	switch verb {
+	case "remote":
+		c.write("remote.pid", 0o644, strconv.Itoa(c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14").Process.Pid))
+	case "load":
+		c.loadConfig(2, rest)
+	case "sh":
+		c.inNamespace("sh", "-c", "cd "+c.dir+"; "+rest)
+	case "edit":
+		c.restoreBackup(strings.Fields(rest))
+	case "off":
+		c.cutPower(n)
+	case "stop":
+		c.stop(n)
+	case "start":
+		c.start(n)
+	case "online":
+		c.awaitOnline(1, 2, 3)
+	case "drop":
+		c.dropPackets(rest)
+	case "isolate":
+		c.isolateNode3()
+	case "heal":
+		c.heal()
+	case "sleep":
+		c.serveSwitch(time.Duration(n)*time.Second, func() bool { return false })
+	case "idle":
+		c.pause(time.Second)
+		isOK = c.serveSwitch(limit, func() bool { _, err := c.try(2, "crm_resource --wait -T 2s"); return err == nil })
+	case "event":
+		isOK = c.serveSwitch(limit, func() bool { return strings.Contains(c.read("events.log"), rest) })
+	case "file":
+		isOK = c.serveSwitch(limit, func() bool { return len(c.matching(rest)) > 0 })
+	case "never":
+		isOK = !strings.Contains(c.read("events.log"), rest)
+	default:
+		c.run(2, step)
+	}
+	if !isOK {
+		c.t.Fatalf("the step %q failed", step)
+	}
+}
+
+// Configurations for [runNestedCases].
+const (
+	tracedRemote = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=6s op start interval=0 timeout=5s\n" +
+		"location holder node4 100: node3\n"
+	tracedGuest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 op monitor interval=2s\n" +
+		"location host vm 100: node3\n"
+	tracedService  = "primitive svc ocf:test:traced op monitor interval=2s\n"
+	tracedDatabase = "primitive db ocf:test:traced params many=1 op monitor interval=3s op monitor interval=2s role=Promoted\n"
+	serviceBundle  = "bundle box podman image=i network ip-range-start=127.0.0.21 primitive svc\nlocation host box 100: node3\n"
+	databaseBundle = "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
+		"location host box 100: node3\nlocation lead box role=Promoted 100: box-0\n"
+)
