@@ -97,7 +97,7 @@ func (c *Call) sbdTask(ctx context.Context, task string) (nodes []string, err er
 	if m, ok := messages[task]; ok {
 		return nil, disks.Send(ctx, clock.Runtime(), s, c.fenceTarget(), m)
 	}
-	tables, faults := disks.Tables(ctx, clock.Runtime(), s.Devices)
+	tables, faults := disks.MajorityOfTables(ctx, clock.Runtime(), s.Devices)
 	usable := 0
 	for i, t := range tables {
 		faults[i] = cmp.Or(faults[i], t.Header.Check())

@@ -109,16 +109,29 @@ func Send(ctx context.Context, c clock.Clock, s sbd.Settings, to string, m sbd.M
 // The Tables function reads each device once. For each device, it returns either the header and
 // slots or an error.
 func Tables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
+	return readTables(ctx, c, devices, len(devices))
+}
+
+// MajorityOfTables is like [Tables], but returns as soon as a majority of the devices is usable. A node that can be
+// fenced has a slot on at least one of those.
+func MajorityOfTables(ctx context.Context, c clock.Clock, devices []string) ([]sbd.Table, []error) {
+	return readTables(ctx, c, devices, sbd.Majority(len(devices)))
+}
+
+func readTables(ctx context.Context, c clock.Clock, devices []string, needed int) ([]sbd.Table, []error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	tables := make([]sbd.Table, len(devices))
 	faults := slices.Repeat([]error{sbd.ErrSilent}, len(devices))
 	turns := Poll(ctx, c, devices, "")
-	for range devices {
+	for left := len(devices); left > 0 && needed > 0; left-- {
 		select {
 		case <-ctx.Done():
 		case t := <-turns:
 			tables[t.Disk], faults[t.Disk] = t.Table, t.Err
+			if t.Err == nil && t.Header.Check() == nil {
+				needed--
+			}
 		}
 	}
 	return tables, faults
