@@ -62,6 +62,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 			c.record.AdminEpoch = out.Result.Version.AdminEpoch
 		}
 	}
+	if out.Config && !c.hasTerms() {
+		c.noteWriteWithoutTerms(operation.VersionOf(old))
+	}
 	if out.Config || revoked || len(c.grants) > held {
 		c.persist()
 	}
@@ -72,6 +75,16 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil
+}
+
+// noteWriteWithoutTerms keeps record.Inherited at the last version that may have been written with quorum, while this
+// replica is alone but still uses an older release's protocol. The argument is the version before the write.
+func (c *Core) noteWriteWithoutTerms(before cib.Version) {
+	if len(c.members) == 1 && c.ring != nil && !c.ring.Quorate {
+		c.record.Inherited = c.record.inherited(before)
+	} else {
+		c.record.Inherited = cib.Version{}
+	}
 }
 
 // effectWithoutChange determines what a write that changed nothing must wait for. The reply may

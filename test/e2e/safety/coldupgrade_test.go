@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,4 +55,36 @@ func TestWriteSurvivesUpgradeIfOutdatedNodeStartsFirst(t *testing.T) {
 			}
 		})
 	}
+}
+
+// node3 is upgraded, and is later cut off and written to. It rejoins only after all nodes have been upgraded.
+func TestWriteSurvivesIsolatedUpgradedNode(t *testing.T) {
+	old := releasePrograms(t)
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := newCluster(t, 3, "token: 3000")
+		c.startFrom(old, 1, 2)
+		c.start(3)
+		c.awaitOnline(1, 2, 3)
+		c.loadConfig(1, noFencing)
+		c.awaitIdle(1)
+		c.isolateNode3()
+		c.awaitOnline(1, 2)
+		c.awaitOutput(3, "crm_mon -1", "WITHOUT quorum")
+		if !faulty {
+			c.stop(3)
+			c.start(3)
+			c.awaitOnline(3)
+		}
+		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
+		for i := range 5 {
+			c.run(3, fmt.Sprintf("crm_attribute -N node3 -n note -v %d", i))
+		}
+		c.stop(3, 2, 1)
+		c.heal()
+		c.start(3, 1)
+		c.awaitOnline(1, 3)
+		c.start(2)
+		c.wantResources(1, 2, 3)
+		t.Log(c.try(1, "cib discarded"))
+	})
 }
