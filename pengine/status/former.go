@@ -94,8 +94,12 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 		r.ID, configured, r.ID)
 	c.Postponed = append(c.Postponed, configured)
 	r.Meta["container"] = former
-	if former == "" || document.ByID(c.resourcesXML, "primitive", former) == nil {
-		delete(r.Meta, "container") // The node can only be fenced with a device.
+	switch {
+	case former == "":
+		delete(r.Meta, "container")
+	case document.ByID(c.resourcesXML, "primitive", former) == nil && c.FindResource(former, MatchExact) == nil:
+		// The container was deleted. Create it now, so that the guest is emptied before the container stops.
+		c.createRemovedResource(c.historiesOf(former)[0], nil)
 	}
 }
 

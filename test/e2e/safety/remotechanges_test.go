@@ -6,6 +6,7 @@ package safety
 import (
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,7 +30,7 @@ func TestGuestChangesKeepOneCopy(t *testing.T) {
 	t.Parallel()
 	const vm = "primitive vm ocf:test:machine meta remote-node=node4 remote-addr=127.0.0.14 "
 	const reassign = "primitive vm ocf:test:machine\n" +
-		"primitive vm2 ocf:pacemaker:Dummy meta remote-node=node4 remote-addr=127.0.0.15 target-role=Stopped"
+		"primitive vm2 ocf:test:service params mark=other meta remote-node=node4 remote-addr=127.0.0.15 target-role=Stopped"
 	killDaemon := func(c *cluster) { c.inNamespace("sh", "-c", "kill -9 "+c.read("machine-node1")) }
 	failMonitor := func(policy string) func(*cluster) {
 		return func(c *cluster) {
@@ -58,7 +59,7 @@ func TestGuestChangesKeepOneCopy(t *testing.T) {
 			c.loadConfig(1, "location far svc -inf: node4")
 		},
 		"dependent": func(c *cluster) {
-			c.loadConfig(1, "primitive d ocf:pacemaker:Dummy\norder o Mandatory: vm d")
+			c.loadConfig(1, "primitive d ocf:test:service params mark=other\norder o Mandatory: vm d")
 			c.awaitIdle(1)
 			c.run(1, "crm resource unmanage d")
 			killDaemon(c)
@@ -111,7 +112,7 @@ func TestConnectionOptionsKeepOneCopy(t *testing.T) {
 		"stop":      "op monitor interval=2s timeout=4s on-fail=stop",
 		"block":     "op monitor interval=2s timeout=4s on-fail=block",
 		"restart":   "op monitor interval=2s timeout=4s on-fail=restart op start interval=0 timeout=2s",
-		"container": "meta container=vm\nprimitive vm ocf:pacemaker:Dummy meta target-role=Stopped",
+		"container": "meta container=vm\nprimitive vm ocf:test:service params mark=other meta target-role=Stopped",
 		"requires":  "meta requires=quorum op monitor interval=2s timeout=4s op start interval=0 timeout=2s",
 	} {
 		t.Run(title, func(t *testing.T) {
@@ -133,7 +134,7 @@ func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
 	c.loadConfig(1, "property maintenance-mode=true")
 	c.awaitIdle(1)
 	c.run(2, "crm_resource --delete -r node4 -t primitive")
-	c.loadConfig(2, "primitive vm ocf:pacemaker:Dummy meta remote-node=node4 remote-addr=127.0.0.15 target-role=Stopped")
+	c.loadConfig(2, "primitive vm ocf:test:service params mark=other meta remote-node=node4 remote-addr=127.0.0.15 target-role=Stopped")
 	c.awaitIdle(1)
 	c.stop(1, 2, 3)
 	c.start(1, 2, 3)
@@ -142,4 +143,107 @@ func TestRemoteNodeIsFencedBeforeItsNameIsReassigned(t *testing.T) {
 	c.loadConfig(1, "property maintenance-mode=false")
 	c.checkOneCopy()
 	c.awaitOutput(1, "crm_resource --locate -r svc", "is running on")
+}
+
+const explicitConnection = "primitive node4 ocf:pacemaker:remote params server=127.0.0.14 "
+
+// A running remote node gets a stopped container. Its service must not run twice, whatever happens next.
+func TestPostponedContainerKeepsOneCopy(t *testing.T) {
+	t.Parallel()
+	const change = explicitConnection + "meta container=vm\nprimitive vm ocf:test:service params mark=vm meta target-role=Stopped"
+	for title, steps := range map[string]func(*cluster){
+		"control": func(c *cluster) { c.loadConfig(1, change) },
+		"group":   func(c *cluster) { c.loadConfig(1, change+"\ngroup both vm node4") },
+		"move": func(c *cluster) {
+			c.loadConfig(1, change)
+			c.loadConfig(1, "location holder node4 100: node3")
+		},
+		"refresh": func(c *cluster) {
+			c.loadConfig(1, change)
+			c.run(1, "crm resource refresh")
+		},
+		"controller crash": func(c *cluster) {
+			c.loadConfig(1, change)
+			c.signalProcesses(2, "crmd", syscall.SIGKILL)
+		},
+		"cold start": func(c *cluster) {
+			c.loadConfig(1, change)
+			c.awaitIdle(1)
+			c.powerOff(1, 2, 3)
+			c.start(1, 2, 3)
+			c.awaitOnline(1, 2, 3)
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithService(t)
+			c.moveServiceToRemoteNode()
+			c.loadConfig(1, "location holder node4 100: node2")
+			c.awaitIdle(1)
+			steps(c)
+			c.checkOneCopy()
+		})
+	}
+}
+
+// clusterWithExplicitGuest runs the service in a guest that has an explicit connection and no fence device.
+func clusterWithExplicitGuest(t *testing.T) *cluster {
+	t.Helper()
+	c := startedCluster(t, strings.Replace(fenceDevice, " node4", "", 1)+service)
+	key := string(lab.NewKey())
+	for n := 1; n <= 4; n++ {
+		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+	}
+	agent := strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace(machineAgent)
+	c.write("ocf/test/machine", 0o755, agent)
+	c.write("ocf/test/other", 0o755, strings.Replace(agent, "file=machine", "file=other", 1))
+	c.loadConfig(1, "primitive vm ocf:test:machine\n"+explicitConnection+"meta container=vm op monitor interval=5s\n"+
+		"location host vm 100: node1\nlocation far svc 200: node4")
+	c.awaitService(4)
+	c.awaitIdle(1)
+	return c
+}
+
+// The container of a guest is renamed or replaced. The service must stop before its machine, and then run again.
+func TestReplacedContainerOfExplicitConnection(t *testing.T) {
+	t.Parallel()
+	for title, edits := range map[string][]string{
+		"control":  nil,
+		"renamed":  {`"vm"`, `"vm2"`},
+		"replaced": {`"vm"`, `"vm2"`, `"machine"`, `"other"`},
+		"disabled": {`"vm"`, `"vm2"`, `type="machine"/>`, `type="other"><meta_attributes id="m">` +
+			`<nvpair id="role" name="target-role" value="Stopped"/></meta_attributes></primitive>`},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithExplicitGuest(t)
+			defer c.logStatusAtEnd(1)
+			c.addDependent()
+			if edits == nil {
+				c.run(1, "crm resource restart vm")
+			} else {
+				c.restoreBackup(edits)
+			}
+			c.checkAtMostOneInstance(20 * time.Second)
+			if log := c.read("order.log"); log != "" {
+				t.Errorf("the order was broken:\n%s", log)
+			}
+			lab.Until(t, 80*time.Second, "the service runs", c.runsOn(1, 2, 3, 4))
+		})
+	}
+}
+
+// A replaced machine shuts down slowly, and its remote daemon ends before its service.
+func TestReplacedContainerStopsBeforeItsServiceMoves(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithExplicitGuest(t)
+		defer c.logStatusAtEnd(1)
+		c.write("ocf/test/machine", 0o755, strings.Replace(c.read("ocf/test/machine"), "rm -rf", "sleep 17; rm -rf", 1))
+		if faulty {
+			c.restoreBackup([]string{`"vm"`, `"vm2"`, `type="machine"/>`, `type="other"><meta_attributes id="m">` +
+				`<nvpair id="role" name="target-role" value="Stopped"/></meta_attributes></primitive>`})
+		} else {
+			c.run(1, "crm resource stop vm")
+		}
+		c.checkAtMostOneInstance(30 * time.Second)
+		c.awaitService(1, 2, 3)
+	})
 }
