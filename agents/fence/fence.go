@@ -171,6 +171,9 @@ func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.
 	}
 	var info Info
 	if call.Target != "" && opts.HostArgument == "" {
+		// Leave most of the time to the action itself, which can do without the metadata.
+		ctx, cancel := context.WithTimeout(ctx, cmp.Or(call.Timeout/3, MetadataTimeout))
+		defer cancel()
 		var err error
 		if info, err = c.Info(ctx, call.Agent); err != nil {
 			info.Undescribed = true

@@ -134,7 +134,7 @@ func (e *Engine) queryFenceTarget(x step.QueryFenceTarget) {
 	if !ok {
 		return
 	}
-	err := checker.Knows(e.ctx, x.Device, x.Run.Target, x.Run.Delay)
+	err := checker.Knows(e.ctx, x.Device, x.Run.Target, 2*x.Run.Delay) // The query gets half of the timeout.
 	var failure *fencing.Failure
 	if errors.As(err, &failure) && failure.Cause == fencing.NotItsTarget {
 		e.post(step.FenceTargetRejected{ID: x.Run.ID, Op: x.Run.Op, Err: err})

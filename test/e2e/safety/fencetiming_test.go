@@ -129,3 +129,47 @@ func TestLoadKeepsLevelsOfEveryLine(t *testing.T) {
 		})
 	}
 }
+
+// A device with a host list must fence its target even if the agent's metadata action hangs.
+func TestHungMetadataDoesNotPreventFencing(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := outletCluster(t, "primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3")
+		defer c.logStatusAtEnd(1)
+		metadata := "metadata) exit 1; "
+		if faulty {
+			metadata = "metadata) sleep 40; "
+		}
+		for n := 1; n <= 2; n++ {
+			c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.NewReplacer("@DIR@", c.dir, "metadata) ", metadata).Replace(outletAgent))
+		}
+		c.powerOff(3)
+		lab.Until(t, 140*time.Second, "the service is recovered", c.runsOn(1))
+	})
+}
+
+// The delay must let node1 survive a split, even if each device needs 3 s to list its nodes.
+func TestSlowListDoesNotSpreadDelay(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := newCluster(t, 2, "token: 3000")
+		for n := 1; n <= 2; n++ {
+			c.write(name(n)+"/usr/sbin/fence_controller", 0o755,
+				strings.NewReplacer("@DIR@", c.dir, "list) ", "list) sleep 3; ").Replace(controllerAgent))
+		}
+		c.start(1, 2)
+		c.awaitOnline(1, 2)
+		delay := "10s"
+		if faulty {
+			delay = "5s"
+		}
+		c.loadConfig(1, service+"\nprimitive fence-node1 stonith:fence_controller params hostname=node1 pcmk_delay_base="+delay+
+			"\nprimitive fence-node2 stonith:fence_controller params hostname=node2")
+		c.awaitIdle(1)
+		c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12")
+		c.dropPackets("ip saddr 127.0.0.12 ip daddr 127.0.0.11")
+		c.awaitText("outlets.log", "reset")
+		c.pause(time.Second)
+		if log := c.read("outlets.log"); strings.Contains(log, "node1") {
+			t.Errorf("the node that should survive was reset:\n%s", log)
+		}
+	})
+}

@@ -94,7 +94,7 @@ func (c *cluster) cutPower(node int) {
 	}
 }
 
-// serveSwitch carries out the fence agent's requests until done returns true or the time is up.
+// serveSwitch runs the fence agent's requests until done returns true or the time is up.
 func (c *cluster) serveSwitch(d time.Duration, done func() bool) bool {
 	for end := time.Now().Add(d); time.Now().Before(end); c.pause(100 * time.Millisecond) {
 		for n := 1; n <= 4; n++ {
