@@ -4,6 +4,7 @@
 package local
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -90,5 +91,32 @@ func TestNewControllerAdoptsRollback(t *testing.T) {
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "2", Results: []lrmd.Result{lost}, InFlight: []lrmd.Op{next[0].Op}})
 	if r := l.history.Resource("app"); failedActionOfApp(l) != "" || !history.IsPending(r.Last()) {
 		t.Errorf("want only a pending stop: %s", document.Compact(r.Element()))
+	}
+}
+
+// The DC orders a stop while the rollback runs, and the executor dies again. Only the later stop is repeated, and the
+// earlier one must not count as failed unless it had other parameters.
+func TestLaterStopReplacesInterruptedStop(t *testing.T) {
+	for port, want := range map[string]string{"80": "", "81": "stop"} {
+		for _, order := range [][2]int{{0, 1}, {1, 0}} {
+			l := nodeRunning(t, orderedConfig)
+			l.Cfg.NewID = func() string { return fmt.Sprintf("00000000-0000-4000-8000-%012d", l.NextToken()) }
+			_, stops := interruptStart(l, 1)
+			l.Answered(stops[0].Token, 2, nil)
+			later := stops[0].Op
+			later.UserData, later.Params = opOfFS("stop", 3, 0).UserData, map[string]string{"port": port}
+			l.prepare(later)
+			l.lastRequested["app"] = later.UserData
+			l.execute(later)
+			stops = append(stops, takeRequests(l)...)
+			l.Answered(stops[1].Token, 3, nil)
+			for _, i := range order {
+				l.LRMResult(lrmd.Result{Op: stops[i].Op, CallID: 2 + i, ExitCode: 1, Status: lrmd.StatusError, Lost: true})
+			}
+			l.GotMetadata(later.Agent, "", nil)
+			if again := takeRequests(l); len(again) != 1 || failedActionOfApp(l) != want {
+				t.Errorf("port %s, order %v: %d requests, failed action %q", port, order, len(again), failedActionOfApp(l))
+			}
+		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
@@ -29,11 +31,16 @@ type repeatedOp struct {
 }
 
 // repeatIfLost runs an operation again if its outcome is unknown. It reports whether
-// the operation was repeated or rolled back.
+// the operation was repeated, replaced or rolled back.
 func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
 		r.key = op.UserData
+	}
+	if res.Lost && l.isCoveredByLaterStop(op, r.key) {
+		delete(l.repeated, op.UserData)
+		l.ack(r.key, "the stop was interrupted, and a later stop replaces it", cib.Version{})
+		return true
 	}
 	// A probe that timed out says nothing about the resource, so it gets a second try.
 	unknown := res.Lost || op.Action == "monitor" && res.Status == lrmd.StatusTimeout && r.times == 0
@@ -58,6 +65,24 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	l.repeated[op.UserData] = r
 	l.execute(op)
 	return true
+}
+
+// isCoveredByLaterStop reports whether op is a stop, and the resource's latest request is an equivalent stop that has
+// yet to finish. That stop then serves as the repetition. The key is the original transition key of op.
+func (l *machine) isCoveredByLaterStop(op lrmd.Op, key string) bool {
+	last := l.lastRequested[op.Resource]
+	if op.Action != "stop" || last == key || last == "" {
+		return false
+	}
+	for sent, later := range l.unfinishedOps { // any order: at most one has the last key
+		// A request that the executor has not taken yet does not count, because it may still be withdrawn.
+		_, isAccepted := l.accepted[sent]
+		if l.repeated[sent].key == last || sent == last && isAccepted && l.refusals[sent] == nil {
+			return later.Action == "stop" && later.Agent == op.Agent &&
+				maps.Equal(history.InstanceParams(later.Params), history.InstanceParams(op.Params))
+		}
+	}
+	return false
 }
 
 // mayRepeat reports whether an operation may be run again. An operation is not repeated if a later one has been
