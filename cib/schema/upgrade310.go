@@ -111,7 +111,7 @@ func (u *upgrader310) expandReferences() error {
 				c := u.cloneAsCopy(target)
 				if name, named := document.Lookup(k, "name"); named && k.Tag == "nvpair" {
 					c.Child = nil
-					document.Set(c, "id", prefix310+ref+"-"+name)
+					document.Set(c, "id", renamedID(ref, name))
 					document.Set(c, "name", name)
 				}
 				stand = append(stand, c)
@@ -130,6 +130,14 @@ func (u *upgrader310) expandReferences() error {
 		return nil
 	}
 	return walk(u.root, 0)
+}
+
+// renamedID returns the ID for a copy of the nvpair ref that has another name. The name may be any text.
+func renamedID(ref, name string) string {
+	if id := prefix310 + ref + "-" + name; NCName(id) {
+		return id
+	}
+	return fmt.Sprintf("%s%s-%x", prefix310, ref, name)
 }
 
 // maxDepth is the maximum nesting depth of references.

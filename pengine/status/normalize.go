@@ -5,6 +5,7 @@ package status
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -144,6 +145,10 @@ func splitRules(e *etree.Element) []*etree.Element {
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {
+		// The upgrade to schema 4.0 folds a lifetime too, but leaves the score on the inner rule, where it has no effect.
+		if both := document.Child(e, "rule"); strings.HasSuffix(document.ID(both), "-lifetime-and-rule") {
+			inheritScore(both, document.Child(both, "rule"))
+		}
 		return e
 	}
 	e.RemoveChild(life)
@@ -157,11 +162,7 @@ func foldLifetime(e *etree.Element) *etree.Element {
 	}
 	both := document.New("rule", "id", id+"-and", "boolean-op", "and")
 	if own := document.Child(e, "rule"); own != nil {
-		for _, a := range []string{"score", "score-attribute", "role"} {
-			if v, ok := document.Lookup(own, a); ok {
-				document.Set(both, a, v)
-			}
-		}
+		inheritScore(both, own)
 		e.RemoveChild(own)
 		both.AddChild(own)
 	} else {
@@ -174,4 +175,16 @@ func foldLifetime(e *etree.Element) *etree.Element {
 	both.AddChild(limit)
 	e.AddChild(both)
 	return e
+}
+
+// inheritScore gives a location rule the score and role of a rule that it encloses, unless it has a score already.
+func inheritScore(outer, inner *etree.Element) {
+	if document.Get(outer, "score") != "" || document.Get(outer, "score-attribute") != "" {
+		return
+	}
+	for _, name := range []string{"score", "score-attribute", "role"} {
+		if v, ok := document.Lookup(inner, name); ok {
+			document.Set(outer, name, v)
+		}
+	}
 }
