@@ -16,7 +16,9 @@ import (
 func TestBackoffOfOneTargetDoesNotDelayAnother(t *testing.T) {
 	d := newController(view.New(view.Config{}))
 	for i, target := range []string{"a", "b", "b", "b", "b"} {
-		d.Fences.Record(0, fencing.Event{ID: string(rune('0' + i)), Target: target, Action: "off", State: fencing.StateFailed})
+		d.Fences.Record(0, fencing.Event{
+			ID: string(rune('0' + i)), Client: fencing.Controller, Target: target, Action: "off", State: fencing.StateFailed,
+		})
 	}
 	d.fencer.scheduleRetry("off", "a")
 	d.fencer.scheduleRetry("off", "b")
