@@ -83,9 +83,9 @@ func TestRestartedWatchdogNodeRemembersThatItsPeersAreDown(t *testing.T) {
 // While the SBD disks are lost, a routine event on one node must not reset any running node.
 func TestRoutineEventsSpareNodesWithoutSBDDisks(t *testing.T) {
 	for title, event := range map[string]func(c *cluster, i int){
-		"stop":       func(c *cluster, i int) { c.stopAndPowerOff(i) },
-		"reboot":     func(c *cluster, i int) { c.stopAndPowerOff(i); c.bootWithoutController(i) },
-		"crash":      func(c *cluster, i int) { c.crash(i) },
+		"stop":   func(c *cluster, i int) { c.stopAndPowerOff(i) },
+		"reboot": func(c *cluster, i int) { c.stopAndPowerOff(i); c.bootWithoutController(i) },
+		"crash":  func(c *cluster, i int) { c.crash(i) },
 	} {
 		for _, size := range []int{2, 3} {
 			t.Run(fmt.Sprint(title, size), func(t *testing.T) {

@@ -263,7 +263,7 @@ func (f *fencer) sendOutput(out fencing.Output) {
 		f.Send(&wire.Message{FenceRun: &wire.FenceRun{
 			To: n.ID, ID: r.ID, Op: r.Op, Device: r.Device.ID, Target: r.Target, Action: r.Action, Timeout: r.Timeout, Delay: delay,
 			AdminEpoch: f.Version.AdminEpoch, Epoch: f.Version.Epoch, BootID: r.BootID, IfAbsent: r.IfAbsent,
-			IfUnusable: r.IfUnusable, IfNoQuorum: r.IfNoQuorum, Ring: f.Ring.Seq,
+			IfUnusable: r.IfUnusable, IfNoQuorum: r.IfNoQuorum, Ring: f.Ring.Seq, Digest: r.Digest,
 		}})
 	}
 }

@@ -85,6 +85,8 @@ type Run struct {
 	IfUnusable bool
 	// IfNoQuorum is set if the device must not act once the target's partition has quorum again.
 	IfNoQuorum bool
+	// Digest is the [Device.Digest] of the device as it is configured for Node.
+	Digest string
 }
 
 // Output holds the messages that the caller has to send after a call of the coordinator.
@@ -328,7 +330,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	r := Run{
 		ID: c.newID(), Op: o.req.ID,
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
-		Timeout: device.Options.Timeout(st.action, o.req.Timeout),
+		Timeout: device.Options.Timeout(st.action, o.req.Timeout), Digest: device.Digest(),
 	}
 	c.setConditions(m, o, &r)
 	if !o.req.NoDelay {

@@ -13,9 +13,9 @@ type Recall struct{ ID, Why string }
 // RecallUnplanned returns a [Recall] for each fence device run that should no longer start. Call it after each
 // scheduler run.
 //
-// A device run is recalled in three cases. First, the scheduler no longer requires the fencing. Second, a client has
+// A device run is recalled in four cases. First, the scheduler no longer requires the fencing. Second, a client has
 // asked to fence an absent node from storage or the network, and this partition has lost quorum. Third, the target
-// has rebooted partway through a fencing level.
+// has rebooted partway through a fencing level. Fourth, the device was removed from the target's levels.
 func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 	m := callContext{runners: runners}
 	var list []Recall
@@ -38,6 +38,8 @@ func (c *Coordinator) whyRecall(m callContext, o *op) string {
 		// The DC has to check whether the target has rebooted during the device's delay. The node that runs the
 		// device cannot check that, because the target's boot ID is sent only for the first device of a level.
 		return c.whyObsolete(m, o)
+	case c.isDeviceUnlisted(o):
+		return reconfiguredWhy(o.req.Target)
 	case !t.Unplanned:
 		return ""
 	case o.cutsOffAbsentNode(m) && c.Standing != nil && c.Standing() == Minority:

@@ -4,6 +4,8 @@
 package fencing
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -13,7 +15,8 @@ import (
 
 // updateLevel compares the current level of a fencing with the configuration, and reports whether it has changed the
 // operation. If the configuration has added devices to the level, the level begins again with all of them. If the
-// level is no longer configured and has not begun, it is dropped.
+// level is no longer configured and has not begun, it is dropped. If other levels replace it after it has begun, it
+// runs to its end to restore the power, but does not count.
 func (c *Coordinator) updateLevel(o *op) bool {
 	l := o.levels[0]
 	devices := l.requiredDevices()
@@ -30,12 +33,33 @@ func (c *Coordinator) updateLevel(o *op) bool {
 			return true
 		}
 	}
-	if l.at > 0 {
+	if l.at > 0 && len(configured) == 0 {
 		return false
 	}
-	o.recordFailure(Answer{Cause: NoDevice, Why: "the fence devices of " + o.req.Target + " have changed since the request"})
-	o.levels = o.levels[1:]
+	o.recordFailure(Answer{Cause: NoDevice, Why: reconfiguredWhy(o.req.Target)})
+	if l.incomplete = true; l.at == 0 {
+		o.levels = o.levels[1:]
+	}
 	return true
+}
+
+func reconfiguredWhy(target string) string {
+	return "the fence devices of " + target + " have changed since the request"
+}
+
+// isDeviceUnlisted reports whether the device of the current run is no longer in any level of its target.
+func (c *Coordinator) isDeviceUnlisted(o *op) bool {
+	if c.LevelsOf == nil {
+		return false
+	}
+	configured, known := c.LevelsOf(o.req.Target)
+	_, isListed := findDevices(slices.Concat(configured...), []string{o.device})
+	return known && !isListed
+}
+
+// Digest identifies a device's agent and parameters.
+func (d *Device) Digest() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", d.Agent, d.Params)))
 }
 
 // updateDevices begins the current level again if it has several devices and one of them has been changed. It reports

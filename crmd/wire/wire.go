@@ -202,6 +202,8 @@ type FenceRun struct {
 	// Ring is the sequence number of the DC's ring when it sent the order, which can be delivered in a later ring.
 	// Earlier releases neither set nor read it.
 	Ring uint64 `codec:",omitempty"`
+	// Digest identifies the device's agent and parameters in the DC's CIB. Earlier releases neither set nor read it.
+	Digest string `codec:",omitempty"`
 }
 
 // A FenceRecall asks the node that received a FenceRun not to start the fence agent. The run still ends only with a

@@ -1,0 +1,118 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Node3 is moved to another outlet while node2 has no CIB daemon. The change is acknowledged before node3 is lost, so
+// node2 must not fence node3 through the former outlet.
+func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
+	for title, tc := range map[string]struct{ outage, maintenance bool }{
+		"control": {}, "short outage": {outage: true}, "long outage in maintenance": {true, true},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 5)
+			for n := 1; n <= 5; n++ {
+				c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+			}
+			c.start(1)
+			c.pause(2 * time.Second)
+			c.startWithSeparateDaemon(2, "cibd")
+			c.start(3, 4, 5)
+			c.awaitOnline(1, 2, 3, 4, 5)
+			c.loadConfig(1, powerStrip("a", "a", 4)+"location strip a 100: node2\n"+service+preferNode3+"\nlocation spare svc 50: node1")
+			c.awaitService(3)
+			if tc.maintenance {
+				c.awaitIdle(1)
+				c.run(1, "crm node maintenance node2")
+			}
+			c.awaitIdle(1)
+			if tc.outage {
+				c.signal(2, "cibd", syscall.SIGTERM)
+			}
+			c.loadConfig(1, powerStrip("a", "a", 3))
+			if tc.maintenance {
+				c.pause(40 * time.Second)
+			}
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("outlets.log", "reboot")
+			t.Log(c.read("outlets.log"))
+			c.awaitText("actions.log", "start node1")
+			c.pause(time.Second)
+			if log := c.read("outlets.log"); log != "a reboot 3\n" {
+				t.Errorf("the service is active on %v after: %s", c.activeNodes(), log)
+			}
+		})
+	}
+}
+
+// A device that replaces another one in a running level must act, like a device that is only added.
+func TestReplacementDeviceOfRunningLevelIsUsed(t *testing.T) {
+	for title, level := range map[string]string{"control": "a,b,c", "replaced": "a,c"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("c", "c", 3)+
+				strings.TrimSpace(powerStrip("b", "b", 3))+" pcmk_delay_base=6s\nfencing_topology node3: a,b")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("outlets.log", "a off")
+			c.loadConfig(1, "fencing_topology node3: "+level)
+			c.checkRecoveryFollowsPowerLoss("a3", "c3")
+		})
+	}
+}
+
+// A level must still need both strips after one of them was deleted and created again.
+func TestRecreatedDeviceStaysInItsLevel(t *testing.T) {
+	for title, recreates := range map[string]bool{"control": false, "recreated": true} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology node3: a,b")
+			if recreates {
+				c.run(1, "crm resource stop b")
+				c.awaitIdle(1)
+				t.Log(c.try(1, "crm configure delete b"))
+				c.loadConfig(1, powerStrip("b", "b", 3))
+				c.run(1, "crm resource start b")
+				t.Log(c.try(1, "crm_verify -LV"))
+				c.awaitIdle(1)
+			}
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.checkRecoveryFollowsPowerLoss("a3", "b3")
+		})
+	}
+}
+
+// A device that is taken out of a node's levels during its delay must not count as fencing that node.
+func TestDeviceRemovedFromTopologyDuringDelayDoesNotCount(t *testing.T) {
+	for title, command := range map[string]string{"control": "crm resource stop a", "removed": "crm_mon -1"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("b", "b", 3)+strings.TrimSpace(powerStrip("a", "a", 3))+
+				" pcmk_delay_base=8s\nproperty stonith-action=off\nfencing_topology node3: a")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("node1.log", "Requesting fencing")
+			c.loadConfig(1, "fencing_topology node3: b")
+			c.run(1, command)
+			c.checkRecoveryFollowsPowerLoss("b3")
+		})
+	}
+}
+
+// A node whose CIB daemon hangs must not use the former outlet when an administrator tests a corrected host map.
+func TestManualFencingUsesCorrectedOutletWhileCIBDaemonHangs(t *testing.T) {
+	for title, sig := range map[string]syscall.Signal{"control": syscall.SIGCONT, "hung": syscall.SIGSTOP} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 4)+"location strip a 100: node2")
+			c.signalProcesses(2, "cibd", sig)
+			c.loadConfig(1, powerStrip("a", "a", 3))
+			c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
+			c.awaitText("outlets.log", "reboot")
+			if log := c.read("outlets.log"); log != "a reboot 3\n" {
+				t.Errorf("the device switched the wrong outlet: %s", log)
+			}
+		})
+	}
+}
