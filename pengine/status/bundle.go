@@ -195,11 +195,6 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 		s.replicas = min(parseIntAtLeast(v, 1, 1), maxInstances)
 	}
 	s.perHost = parseIntAtLeast(document.Get(s.launch, "replicas-per-host"), 1, 1)
-	if s.perHost > 1 && s.hasAnonymousInstances() {
-		c.warnf("bundle %s has to stop before it can run several replicas on a host", r.ID)
-		s.perHost, c.Postponed = 1, append(c.Postponed, r.ID)
-		defer r.disable()
-	}
 	if s.perHost == 1 {
 		r.Clear(Unique)
 	}

@@ -152,20 +152,6 @@ func (s *bundleSpec) formerRuntime() string {
 	return ""
 }
 
-// hasAnonymousInstances reports whether a bundle's primitive may be active in a replica under its plain ID. It has that
-// ID only while replicas-per-host is 1. With numbered IDs, the scheduler would find the same service under a second name,
-// and then stop it under the first.
-func (s *bundleSpec) hasAnonymousInstances() bool {
-	id := document.ID(document.Child(s.r.XML, "primitive"))
-	for i := 0; i < s.replicas && id != "" && s.c.IsRunByQuorate(); i++ {
-		node := s.r.ID + "-" + strconv.Itoa(i)
-		if showsActive(s.c.History(node, id)) && slices.ContainsFunc(s.c.historiesOf(node), showsActive) {
-			return true
-		}
-	}
-	return false
-}
-
 // disable stops a resource and all its descendants, whatever their target roles are.
 func (r *Resource) disable() {
 	r.Meta["target-role"], r.NextRole = RoleStopped.String(), RoleStopped

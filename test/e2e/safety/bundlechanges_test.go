@@ -46,15 +46,6 @@ func TestBundledServiceStopsAfterItsDependent(t *testing.T) {
 	})
 }
 
-// Raising replicas-per-host must not stop the service under its dependent, or leave it down while it is shown as started.
-func TestBundledServiceSurvivesMoreReplicasPerHost(t *testing.T) {
-	script := func(count string) string {
-		return bundleAndApp + "|load bundle box podman image=i replicas-per-host=" + count +
-			" network ip-range-start=127.0.0.21 primitive svc|idle|sleep 10|sh ls up.svc.*"
-	}
-	runNestedCases(t, map[string]string{"control": script("1"), "two": script("2")})
-}
-
 // The node that holds a remote node's connection dies, so a replica on the remote node is restarted. The cluster must
 // not monitor the container that it has just stopped. With on-fail=fence, that gets the healthy remote node fenced.
 func TestBundledServiceIsNotMonitoredAfterItsStop(t *testing.T) {

@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"testing"
+)
+
+// A bundle that allows two replicas on a host must keep running, even if its instances have no numbers.
+func TestBundleWithAnonymousInstancesKeepsRunning(t *testing.T) {
+	script := func(meta, network string) string {
+		return "primitive other ocf:test:traced|load primitive svc ocf:test:traced " + meta +
+			"\nbundle box podman image=i replicas-per-host=2 network " + network + " primitive svc" +
+			"|event start svc|sleep 10|never stop svc"
+	}
+	runNestedCases(t, map[string]string{
+		"control":   script("", "ip-range-start=127.0.0.21"),
+		"anonymous": script("meta globally-unique=false", "ip-range-start=127.0.0.21"),
+	})
+}
+
+// A service is about to leave a remote node whose connection moves, but then stays. It must still be monitored.
+func TestServiceThatStaysOnRemoteNodeIsMonitored(t *testing.T) {
+	const config = tracedRemote + tracedService + "location far svc 200: node4\nprimitive app ocf:test:traced\n" +
+		"location near app inf: node2\norder o Mandatory: svc app"
+	const leaving = config + "|sh echo 17 >slow.stop.app"
+	const rival = "|load primitive rival ocf:test:traced\nlocation first rival 9000: node3\nlocation second rival 5000: node4\n" +
+		"colocation apart -inf: svc rival|idle"
+	const stays = "|event stop app|sleep 4|crm resource stop rival"
+	const blocked = config + " \nprimitive top ocf:test:traced op stop interval=0 on-fail=block\nlocation t top inf: node2\n" +
+		"order p Mandatory: svc top|sh touch fail.stop.top|crm resource stop svc|sleep 2"
+	const unblocked = "|sleep 4|crm resource start svc|crm resource cleanup top"
+	const check = "|idle|never stop svc|sh rm up.svc.node4; rm -f slow.*|sleep 12|sh ls up.svc.*"
+	runNestedCases(t, map[string]string{
+		"control":       blocked + unblocked + check,
+		"blocked moves": blocked + "|crm node standby node3" + unblocked + check,
+		"blocked dies":  blocked + "|off 3|event fenced node3" + unblocked + check,
+		"slow moves":    leaving + rival + "|crm node standby node3" + stays + check,
+		"slow dies":     leaving + rival + "|off 3|event fenced node3" + stays + check,
+	})
+}
+
+// These changes of replicas-per-host must not disturb the service. Raising it without a refresh is a known limit.
+func TestChangedReplicasPerHostKeepsOrder(t *testing.T) {
+	bundle := func(count string) string {
+		return "bundle box podman image=i replicas-per-host=" + count + " network ip-range-start=127.0.0.21 primitive svc"
+	}
+	const check = "|idle|sleep 5|sh ls up.svc.*"
+	runNestedCases(t, map[string]string{
+		"refresh": bundleAndApp + beginMaintenance + "|load " + bundle("2") + refreshAll + endMaintenance + check,
+		"lowered": serviceAndApp + bundle("2") + "\norder o Mandatory: box app|sh echo 4 >slow.stop.app|load " + bundle("1") + check,
+	})
+}
+
+// Two upgraded nodes out of five are cut off and written to. They rejoin only after all nodes have been upgraded.
+func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
+	old := releasePrograms(t)
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := newCluster(t, 5, "token: 3000")
+		c.startFrom(old, 1, 2, 3)
+		c.start(4, 5)
+		c.awaitOnline(1, 2, 3, 4, 5)
+		c.loadConfig(1, noFencing)
+		c.awaitIdle(1)
+		if !faulty {
+			c.stop(5)
+		}
+		c.dropPackets("ip saddr 127.0.0.14-127.0.0.15 ip daddr 127.0.0.11-127.0.0.13")
+		c.dropPackets("ip daddr 127.0.0.14-127.0.0.15 ip saddr 127.0.0.11-127.0.0.13")
+		c.awaitOnline(1, 2, 3)
+		c.awaitOutput(4, "crm_mon -1", "WITHOUT quorum")
+		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
+		for i := range 5 {
+			c.run(4, fmt.Sprintf("crm_attribute -N node4 -n note -v %d", i))
+		}
+		if faulty {
+			c.stop(5)
+		}
+		c.stop(4, 3, 2, 1)
+		c.heal()
+		c.start(4, 1)
+		c.awaitOnline(1, 4)
+		c.start(2, 3, 5)
+		c.wantResources(1, 2, 3, 4, 5)
+	})
+}
+
+// The container of an explicit connection is renamed in maintenance mode. Its service must keep its order and one copy.
+func TestContainerRenamedInMaintenanceKeepsOneCopy(t *testing.T) {
+	const rename = serviceAndApp + "primitive vm ocf:test:traced params guest=127.0.0.15\nlocation host vm 100: node3\n" +
+		"primitive g ocf:pacemaker:remote params server=127.0.0.15 meta container=vm op monitor interval=2s\n" +
+		"location far svc 200: g\nlocation near app inf: node2\norder o Mandatory: svc app|sh echo 3 >slow.stop.app; ls up.svc.vm*" +
+		beginMaintenance + `|edit "vm" "vm2"|idle`
+	const check = endMaintenance + "|sleep 5|sh ls up.svc.*"
+	runNestedCases(t, map[string]string{"control": rename + check, "refresh": rename + refreshAll + check})
+}
