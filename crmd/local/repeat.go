@@ -75,7 +75,7 @@ func (l *machine) isCoveredByLaterStop(op lrmd.Op, key string) bool {
 		return false
 	}
 	for sent, later := range l.unfinishedOps { // any order: at most one has the last key
-		// A request that the executor has not taken yet does not count, because it may still be withdrawn.
+		// A request that the executor has not taken yet is ignored, because it may still be withdrawn.
 		_, isAccepted := l.accepted[sent]
 		if l.repeated[sent].key == last || sent == last && isAccepted && l.refusals[sent] == nil {
 			return later.Action == "stop" && later.Agent == op.Agent &&

@@ -145,7 +145,7 @@ func splitRules(e *etree.Element) []*etree.Element {
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {
-		// The upgrade to schema 4.0 folds a lifetime too, but leaves the score on the inner rule, where it has no effect.
+		// The upgrade to schema 4.0 folds a lifetime too, but leaves the outer rule without a score.
 		if both := document.Child(e, "rule"); strings.HasSuffix(document.ID(both), "-lifetime-and-rule") {
 			inheritScore(both, document.Child(both, "rule"))
 		}
@@ -177,7 +177,7 @@ func foldLifetime(e *etree.Element) *etree.Element {
 	return e
 }
 
-// inheritScore gives a location rule the score and role of a rule that it encloses, unless it has a score already.
+// inheritScore copies the score and role of an inner location rule to the outer one, unless that has a score already.
 func inheritScore(outer, inner *etree.Element) {
 	if document.Get(outer, "score") != "" || document.Get(outer, "score-attribute") != "" {
 		return
