@@ -107,6 +107,10 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	if res.Lost && res.CallID > 0 && !changed && !waited {
 		return // This is a duplicate: the snapshot had the result, and a retried request returned it again.
 	}
+	if res.Lost && l.isCoveredByLaterStop(res.Op) {
+		l.ack(l.withOriginalKey(res).Op.UserData, "the stop was interrupted, and a later stop replaces it", cib.Version{})
+		return
+	}
 	if l.repeatIfLost(res) {
 		return
 	}

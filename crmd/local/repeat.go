@@ -4,10 +4,10 @@
 package local
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
@@ -31,16 +31,11 @@ type repeatedOp struct {
 }
 
 // repeatIfLost runs an operation again if its outcome is unknown. It reports whether
-// the operation was repeated, replaced or rolled back.
+// the operation was repeated or rolled back.
 func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
 		r.key = op.UserData
-	}
-	if res.Lost && l.isCoveredByLaterStop(op, r.key) {
-		delete(l.repeated, op.UserData)
-		l.ack(r.key, "the stop was interrupted, and a later stop replaces it", cib.Version{})
-		return true
 	}
 	// A probe that timed out says nothing about the resource, so it gets a second try.
 	unknown := res.Lost || op.Action == "monitor" && res.Status == lrmd.StatusTimeout && r.times == 0
@@ -68,9 +63,9 @@ func (l *machine) repeatIfLost(res lrmd.Result) bool {
 }
 
 // isCoveredByLaterStop reports whether op is a stop, and the resource's latest request is an equivalent stop that has
-// yet to finish. That stop then serves as the repetition. The key is the original transition key of op.
-func (l *machine) isCoveredByLaterStop(op lrmd.Op, key string) bool {
-	last := l.lastRequested[op.Resource]
+// yet to finish. That stop then serves as the repetition.
+func (l *machine) isCoveredByLaterStop(op lrmd.Op) bool {
+	key, last := cmp.Or(l.repeated[op.UserData].key, op.UserData), l.lastRequested[op.Resource]
 	if op.Action != "stop" || last == key || last == "" {
 		return false
 	}
