@@ -36,7 +36,7 @@ func (t *Tracker) Down(now time.Duration, s Sign) {
 		t.started = true
 		t.first = now
 	}
-	if !t.IsDown() {
+	if t.isBack(now) {
 		t.failed = now
 	}
 	t.signs |= s
@@ -62,7 +62,15 @@ func (t *Tracker) IsDown() bool { return t.signs != 0 }
 // IsFailing reports whether the daemon is down, or has gone down again since the given time. The result is false for a
 // daemon that has returned and stayed up, even if its outage has not ended yet.
 func (t *Tracker) IsFailing(since time.Duration) bool {
-	return t.IsDown() || t.started && t.failed >= since
+	return !t.isBack(since) || t.started && t.failed >= since
+}
+
+// pingLag is how long the sign [Silent] may outlast an outage, because pings are periodic.
+const pingLag = 3 * time.Second
+
+// isBack reports whether the daemon is up, or has just returned and has yet to answer a ping.
+func (t *Tracker) isBack(now time.Duration) bool {
+	return !t.IsDown() || t.signs == Silent && t.last > t.failed && now < t.last+pingLag
 }
 
 // Ongoing reports whether the daemon is down or has not been up for [Stable] yet.

@@ -39,3 +39,22 @@ func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
 		t.Errorf("length is %v, want 1m", got)
 	}
 }
+
+// The controller reconnects to a repaired daemon before its next ping, and the node starts resources at once.
+func TestReconnectedDaemonGetsTimeToAnswerAPing(t *testing.T) {
+	var d Tracker
+	d.Down(0, Disconnected)
+	d.Down(2*time.Second, Silent)
+	d.Up(30*time.Second, Disconnected)
+	if d.IsFailing(30 * time.Second) {
+		t.Error("the daemon is failing just after the controller has reconnected")
+	}
+	if !d.IsFailing(34 * time.Second) {
+		t.Error("the daemon is not failing although it still answers no ping")
+	}
+	d.Down(31*time.Second, Disconnected)
+	d.Up(31500*time.Millisecond, Disconnected)
+	if !d.IsFailing(31 * time.Second) {
+		t.Error("the daemon is not failing although it has crashed again")
+	}
+}
