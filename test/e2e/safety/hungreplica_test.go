@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -26,15 +27,19 @@ func (c *cluster) makeUnkillable(node int, daemon string) {
 	set := func(file, text string) { c.check(os.WriteFile(filepath.Join(group, file), []byte(text), 0o600)) }
 	c.t.Cleanup(func() {
 		set("freezer.state", "THAWED")
-		for tries := 0; os.Remove(group) != nil && tries < 50; tries++ {
-			time.Sleep(100 * time.Millisecond)
-		}
+		lab.Until(c.t, limit, "the cgroup is removed", func() error { return os.Remove(group) })
 	})
 	for _, pid := range bare.Processes(c.path(name(node)), daemon) {
 		set("cgroup.procs", strconv.Itoa(pid))
 	}
 	set("freezer.state", "FROZEN")
-	c.pause(time.Second)
+	lab.Until(c.t, limit, daemon+" is frozen", func() error {
+		state, err := os.ReadFile(filepath.Join(group, "freezer.state"))
+		if err == nil && string(state) != "FROZEN\n" {
+			return fmt.Errorf("the state is %q", state)
+		}
+		return err
+	})
 }
 
 // One replica hangs during a network outage. The other two must still recover a failed resource after the merge.
