@@ -29,7 +29,7 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// incomplete is set if the level may have more steps than are listed here. The
+	// incomplete is set if the level may have more steps than are listed here, or has been replaced. The
 	// success of the listed steps then does not end the operation.
 	incomplete bool
 }

@@ -37,7 +37,8 @@ func (c *Coordinator) updateLevel(o *op) bool {
 		return false
 	}
 	o.recordFailure(Answer{Cause: NoDevice, Why: reconfiguredWhy(o.req.Target)})
-	if l.incomplete = true; l.at == 0 {
+	l.incomplete = true
+	if l.at == 0 {
 		o.levels = o.levels[1:]
 	}
 	return true

@@ -174,7 +174,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		return "the operation has ended"
 	case run.Digest != "" && !l.hasConfigurationOf(run) && run.Digest != device.Digest():
 		// With its former parameters, the device could switch off the wrong machine and report success.
-		return l.name + " has an outdated configuration of device " + device.ID
+		return l.name + " has an outdated configuration of device " + device.ID + "; check its cibd"
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
 	}

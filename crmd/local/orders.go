@@ -145,7 +145,7 @@ func (l *Node) OnFail(f *wire.Fail) {
 	}
 	if action := r.FailedAction(); action != "" {
 		// The simulated failure would replace the real one, and end the fencing or block that it has caused.
-		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name + "; clean up that failure first"
+		why := "the " + action + " of " + f.Resource + " has already failed on " + m.name + "; see crm_mon for its recovery"
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
 	}
