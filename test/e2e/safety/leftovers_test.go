@@ -52,7 +52,7 @@ meta-data) echo '<resource-agent name="db"><version>1.1</version><parameters>` +
 start | demote) echo 0 >"$file" ;;
 promote) echo 8 >"$file"; [ "$(cat db-node* | grep -c 8)" = 1 ] || echo twice >>db.log ;;
 stop) rm -f "$file" ;;
-monitor) [ -e "$file" ] || exit 7; exit "$(cat "$file")" ;;
+monitor) exit "$(cat "$file" 2>/dev/null || echo 7)" ;;
 esac
 `
 

@@ -106,7 +106,7 @@ meta-data) echo '<resource-agent name="db"><version>1.1</version><parameters><pa
 start | demote) echo 0 >"$file" ;;
 promote) echo 8 >"$file" ;;
 stop) rm -f "$file" ;;
-monitor) [ -e "$file" ] || exit 7; exit "$(cat "$file")" ;;
+monitor) exit "$(cat "$file" 2>/dev/null || echo 7)" ;;
 esac
 `
 

@@ -32,7 +32,7 @@ demote) echo 0 >"$file" ;;
 promote) echo 8 >"$file"; [ "$(cat state-$id-* | grep -c 8)" = 1 ] || echo twice >>witness.log ;;
 stop) rm -f "$file" ;;
 migrate_to) mv "$file" "state-$id-$OCF_RESKEY_CRM_meta_migrate_target" ;;
-monitor | migrate_from) [ -e "$file" ] || exit 7; exit "$(cat "$file")" ;;
+monitor | migrate_from) exit "$(cat "$file" 2>/dev/null || echo 7)" ;;
 esac
 `
 
