@@ -70,6 +70,9 @@ type cluster struct {
 	reboots sync.WaitGroup
 	reverts sync.Map // command lines that undo the changes of this round
 	writes  int      // sequence number of the last CIB write
+
+	// stackRestarts is locked for reading during each restart of a stack, and for writing while maintenance ends.
+	stackRestarts sync.RWMutex
 }
 
 // newCluster boots the nodes with fresh disks and configures them.

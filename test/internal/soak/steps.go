@@ -129,11 +129,26 @@ func (c *cluster) brokenSwitch(ctx context.Context, s step) {
 }
 
 func (c *cluster) restartStack(ctx context.Context, s step) {
+	c.stackRestarts.RLock()
+	defer c.stackRestarts.RUnlock()
 	c.announce(judge.Disturb, s.node, s)
 	c.witness.record(judge.MayStop, s.node, judge.None, s.kind)
 	c.run(ctx, s.node, "systemctl stop pacemaker corosync")
 	sleep(ctx, s.hold)
 	c.run(ctx, s.node, "systemctl start quorate.target")
+	// Another fault may keep the node out. The audit at the end of the round reports a node that never joins.
+	_ = await(ctx, commandTimeout, func() error { return c.checkJoined(ctx, s.node) })
+}
+
+// checkJoined returns an error unless the node sees itself online.
+func (c *cluster) checkJoined(ctx context.Context, node string) error {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	status, err := c.lab.ByName(node).Status(ctx)
+	if err == nil && !slices.Contains(status.Online(), node) {
+		return fmt.Errorf("%s has not joined", node)
+	}
+	return err
 }
 
 func (c *cluster) fenceByHand(ctx context.Context, s step) {
@@ -170,7 +185,14 @@ func (c *cluster) reconfigure(ctx context.Context, s step) {
 	c.runOnAnyNode(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
 }
 
+// maintenance turns maintenance mode on and off. As the manual requires, it waits for the stopped stacks to return
+// before it ends the maintenance. Otherwise, the cluster would have to fence the nodes that left services running.
 func (c *cluster) maintenance(ctx context.Context, s step) {
 	const set = "crm_attribute -n maintenance-mode -v "
-	c.applyTemporarily(ctx, s, set+"true", set+"false")
+	c.runOnAnyNode(ctx, set+"true")
+	sleep(ctx, s.hold)
+	c.stackRestarts.Lock()
+	defer c.stackRestarts.Unlock()
+	c.runOnAnyNode(ctx, set+"false")
+	c.reverts.Store(set+"false", true)
 }
