@@ -7,6 +7,7 @@
 //	next, conflicts := merge.Diff(asRead, asEdited).Apply(present)
 //
 // Resources are matched by ID regardless of their location, so one side may move a resource into a group
-// while the other changes its parameters. Name-value pairs are matched by name. The result is not
-// validated: a constraint from one side may refer to a resource that the other side deleted.
+// while the other changes its parameters. Name-value pairs are matched by name, and fencing levels by target
+// and index. The result is not validated: a constraint from one side may refer to a resource that the other
+// side deleted.
 package merge

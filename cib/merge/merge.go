@@ -65,6 +65,7 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m.mergeElement(flat, c.before, c.after)
 	next := shallowCopy(root)
 	next.AddChild(m.assemble(flat))
+	renameDuplicateLevels(next)
 	for _, token := range root.Child {
 		if e, ok := token.(*etree.Element); !ok || e.Tag != "configuration" {
 			next.AddChild(document.CloneToken(token, document.Clone))

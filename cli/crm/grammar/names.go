@@ -4,6 +4,7 @@
 package grammar
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
@@ -17,8 +18,11 @@ import (
 // version of e, and its IDs are reused. New IDs are derived from the parent's ID, as in
 // web-meta_attributes. Name calls isTaken to avoid duplicates, and calls reserve with each ID that
 // it assigns.
+//
+// Merges and rollbacks match elements by ID, so an ID of old is never given to an unrelated element.
 func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)) {
-	n := namer{isTaken: isTaken, reserve: reserve}
+	n := namer{isTaken: isTaken, reserve: reserve, former: map[string]bool{}}
+	n.noteFormerIDs(old)
 	owner := document.ID(e)
 	switch {
 	case e.Tag == "node":
@@ -34,16 +38,21 @@ func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)
 type namer struct {
 	isTaken func(string) bool
 	reserve func(string)
+	former  map[string]bool // the IDs in the previous version
+}
+
+func (n *namer) noteFormerIDs(old *etree.Element) {
+	for c := range document.Children(old, "") {
+		n.former[document.ID(c)] = true
+		n.noteFormerIDs(c)
+	}
 }
 
 // assignChildIDs assigns IDs to the descendants of an element, using owner as the prefix.
 func (n *namer) assignChildIDs(e, old *etree.Element, owner string) {
-	before := previousChildren{}
-	if old != nil {
-		before = indexChildren(old)
-	}
+	before := pairChildren(e, old)
 	for _, c := range e.ChildElements() {
-		was := before.take(c)
+		was := before[c]
 		below := owner
 		if base, needs := idBase(c, owner); needs && document.ID(c) == "" && document.Get(c, "id-ref") == "" {
 			n.name(c, was, base)
@@ -68,7 +77,7 @@ func (n *namer) name(e, was *etree.Element, base string) {
 			base = attrs.SanitizeID(base)
 		}
 		id = base
-		for i := 0; n.isTaken(id); i++ {
+		for i := 0; n.isTaken(id) || n.former[id]; i++ {
 			id = base + "-" + itoa(i)
 		}
 	}
@@ -95,33 +104,52 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	return "", false
 }
 
-// A previousChildren is a map of an element's children from before an edit. It lets the new children
-// reuse the old IDs. The partKey function computes the keys.
-type previousChildren map[string][]*etree.Element
-
-func indexChildren(e *etree.Element) previousChildren {
-	out := previousChildren{}
-	for _, c := range e.ChildElements() {
-		out[partKey(c)] = append(out[partKey(c)], c)
+// pairChildren maps the children of an edited element to their counterparts in its previous version, which may be nil.
+// Unchanged children are paired first, so that inserting or deleting a sibling does not shift their IDs.
+func pairChildren(e, old *etree.Element) map[*etree.Element]*etree.Element {
+	pairs, isPaired := map[*etree.Element]*etree.Element{}, map[*etree.Element]bool{}
+	if old == nil {
+		return pairs
 	}
-	return out
+	for _, keyOf := range []func(*etree.Element) string{contentKey, partKey} {
+		unpaired := map[string][]*etree.Element{}
+		for was := range document.Children(old, "") {
+			if key := keyOf(was); !isPaired[was] {
+				unpaired[key] = append(unpaired[key], was)
+			}
+		}
+		for c := range document.Children(e, "") {
+			if key := keyOf(c); pairs[c] == nil && len(unpaired[key]) > 0 {
+				pairs[c], unpaired[key] = unpaired[key][0], unpaired[key][1:]
+				isPaired[pairs[c]] = true
+			}
+		}
+	}
+	return pairs
 }
 
-// take finds the old child that corresponds to the new child e, removes it from the map and returns
-// it. It returns nil if e has no counterpart.
-func (o previousChildren) take(e *etree.Element) *etree.Element {
-	key := partKey(e)
-	if len(o[key]) == 0 {
-		return nil
+// contentKey describes an element and its descendants, apart from the IDs that [Name] would assign.
+func contentKey(e *etree.Element) string {
+	_, isNamed := idBase(e, "")
+	var parts []string
+	for _, a := range e.Attr {
+		if a.Key != "id" || !isNamed {
+			parts = append(parts, a.Key+"="+a.Value)
+		}
 	}
-	was := o[key][0]
-	o[key] = o[key][1:]
-	return was
+	slices.Sort(parts)
+	for c := range document.Children(e, "") {
+		parts = append(parts, contentKey(c))
+	}
+	return e.Tag + "(" + strings.Join(parts, "\x00") + ")"
 }
 
+// partKey describes what an element is about. An edit of its other attributes or its children leaves the key unchanged.
 func partKey(e *etree.Element) string {
 	key := []string{e.Tag}
-	for _, name := range []string{"name", "interval", "target", "index", "id-ref"} {
+	for _, name := range []string{
+		"name", "interval", "id-ref", "index", "target", "target-pattern", "target-attribute", "target-value",
+	} {
 		key = append(key, document.Get(e, name))
 	}
 	return strings.Join(key, "\x00")

@@ -86,6 +86,10 @@ func readTopology(r *reader) (*etree.Element, error) {
 		document.Add(e, "fencing-level", append(append([]string{}, attrs...), "index", itoa(index), "devices", devices)...)
 	}
 	if w := r.peek(); r.more() && !isTarget(w) {
+		if len(r.ctx.Nodes) == 0 {
+			return nil, &ValueError{"the fencing levels have no target, and the configuration has no nodes yet; " +
+				"name each node, or write pattern:.* before the devices"}
+		}
 		for _, node := range r.ctx.Nodes {
 			for i, devices := range r.words[r.at:] {
 				level([]string{"target", node}, i+1, devices)
