@@ -95,6 +95,13 @@ func (o Options) InStatic(node string) bool {
 	return containsFold(o.HostList, node)
 }
 
+// Excludes reports whether the parameters rule out that the device is used for a node. A host list also restricts a
+// status check, because a device that controls one machine reports that machine's status for any node.
+func (o Options) Excludes(node string) bool {
+	check := o.Check(Info{})
+	return (check == StaticList || check == StatusCheck && len(o.HostList) > 0) && !o.InStatic(node)
+}
+
 // InDynamic reports whether the list returned by the device contains the node's name or
 // its port.
 func (o Options) InDynamic(node string, listed []string) bool {

@@ -187,10 +187,8 @@ func (f *Fencer) sleep(ctx context.Context) bool {
 // checkTarget returns an error if the device cannot fence the target.
 func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 	o, target := j.device.Options, j.call.Target
-	known := true
+	known := !o.Excludes(target)
 	switch o.Check(j.info) {
-	case fence.StaticList:
-		known = o.InStatic(target)
 	case fence.DynamicList:
 		hosts, err := f.listHosts(ctx, j)
 		if err != nil && j.call.SelectsTarget(o, j.info) {
@@ -201,8 +199,10 @@ func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 		}
 		known = o.InDynamic(target, hosts)
 	case fence.StatusCheck:
-		return f.checkStatus(ctx, j)
-	case fence.NoCheck:
+		if known {
+			return f.checkStatus(ctx, j)
+		}
+	case fence.StaticList, fence.NoCheck:
 	}
 	if !known {
 		return &fencing.Failure{Cause: fencing.NotItsTarget, Err: fmt.Errorf("device %s cannot fence %s", j.device.ID, target)}

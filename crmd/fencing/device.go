@@ -76,10 +76,11 @@ func (d *Device) Targets(target string) (can, sure bool) {
 	if d.Options.HostCheck == "" && len(d.Options.HostList) == 0 && len(d.Options.HostMap) == 0 {
 		return true, false // The answer depends on which actions the agent supports.
 	}
+	if d.Options.Excludes(target) {
+		return false, true
+	}
 	switch d.Options.Check(fence.Info{}) {
-	case fence.StaticList:
-		return d.Options.InStatic(target), true
-	case fence.NoCheck:
+	case fence.StaticList, fence.NoCheck:
 		return true, true
 	case fence.DynamicList, fence.StatusCheck:
 	}

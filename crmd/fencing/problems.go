@@ -29,6 +29,7 @@ func Problems(root *etree.Element, now time.Time) []string {
 	var list []string
 	for _, d := range devices {
 		list = append(list, d.problems(c)...)
+		list = append(list, d.warnIgnoredHosts(c)...)
 		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
 	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices))
@@ -56,6 +57,33 @@ func (d *Device) problems(c *status.Cluster) []string {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_map", name)...)
 	}
 	return list
+}
+
+// warnIgnoredHosts returns a warning if a host list does not have the effect that it suggests.
+func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
+	if check := d.Options.HostCheck; len(d.Options.HostList) > 0 && (check == fence.NoCheck || check == fence.DynamicList) {
+		return []string{fmt.Sprintf("%s: pcmk_host_list is ignored with pcmk_host_check=%s, so the device may be used for "+
+			"other nodes too: remove one of the two parameters", d.ID, check)}
+	}
+	// The DC selects devices before it knows which node will run them, so it applies no rules about nodes.
+	r := c.FindResource(d.ID, status.MatchBasename)
+	if r == nil {
+		return nil
+	}
+	for set := range document.Children(r.XML, "instance_attributes") {
+		if len(slices.Collect(document.All(set, "expression"))) == 0 {
+			continue
+		}
+		for pair := range document.Children(set, "nvpair") {
+			name := document.Get(pair, "name")
+			o, _ := fence.ParseOptions(map[string]string{name: document.Get(pair, "value")})
+			if at := slices.IndexFunc(o.Hosts(), d.Options.Excludes); at >= 0 {
+				return []string{fmt.Sprintf("%s is never used for %s, because only a set with a rule has that node in %s: "+
+					"define a separate device for it", d.ID, o.Hosts()[at], name)}
+			}
+		}
+	}
+	return nil
 }
 
 // warnSharedPlug returns a warning if the device always switches the same plug, but would be tried for several nodes. It

@@ -1,0 +1,157 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"io"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const sharedStrips = `primitive a stonith:fence_outlets params unit=a pcmk_host_map="node1:1;node2:2;node3:3"
+primitive b stonith:fence_outlets params unit=b pcmk_host_map="node1:1;node2:2;node3:3"
+`
+
+// checkFencingCutsBothSupplies freezes node3, and checks that it loses both supplies before its service is recovered.
+func (c *cluster) checkFencingCutsBothSupplies() {
+	c.t.Helper()
+	c.t.Log(c.try(1, "cibadmin --query --scope fencing-topology"))
+	c.t.Log(c.try(1, "crm_verify -LV"))
+	c.awaitIdle(1)
+	c.signalProcesses(3, "", syscall.SIGSTOP)
+	c.checkRecoveryFollowsPowerLoss("a3", "b3")
+}
+
+// One administrator adds a level for node1, while another adds node3's second supply. The commit may be refused.
+func TestLevelEditInSessionKeepsOtherNodesDevices(t *testing.T) {
+	for title, levels := range map[string]string{
+		"control": "node2: a node3: a node1: a",
+		"fault":   "node1: a node2: a node3: a",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, sharedStrips+"fencing_topology node2: a node3: a")
+			c.write("levels.crm", 0o644, "fencing_topology "+levels+"\n")
+			var out strings.Builder
+			session := c.command(t.Context(), 1, "quorate", "crm", "configure")
+			session.Stdout, session.Stderr = &out, &out
+			in, err := session.StdinPipe()
+			c.check(err)
+			c.check(session.Start())
+			_, err = io.WriteString(in, "load update "+c.path("levels.crm")+"\nsave "+c.path("edited")+"\n")
+			c.check(err)
+			c.awaitCreation("edited")
+			c.run(2, "stonith_admin --register-level node3 --index 1 --device b")
+			_, err = io.WriteString(in, "commit\n")
+			c.check(err)
+			c.check(in.Close())
+			t.Log(session.Wait(), out.String())
+			c.checkFencingCutsBothSupplies()
+		})
+	}
+}
+
+// A configuration is prepared in a file that has no nodes yet. Its levels must be kept or refused.
+func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
+	for title, levels := range map[string]string{"control": "node3: a,b", "fault": "a,b"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, sharedStrips)
+			c.write("new.xml", 0o644, c.run(1, "cibadmin --empty"))
+			c.write("new.crm", 0o644, sharedStrips+"fencing_topology "+levels+"\n")
+			out, err := c.command(t.Context(), 1, "env", "CIB_file="+c.path("new.xml"),
+				"quorate", "crm", "configure", "load", "update", c.path("new.crm")).CombinedOutput()
+			t.Log(string(out), err)
+			if err != nil && title == "fault" {
+				return
+			}
+			t.Log(c.run(1, "crm configure load xml update "+c.path("new.xml")))
+			c.checkFencingCutsBothSupplies()
+		})
+	}
+}
+
+// Two elements with the same index form one level, which a dump must preserve.
+func TestLevelEditByDumpKeepsSharedIndex(t *testing.T) {
+	c := outletCluster(t, sharedStrips+"fencing_topology node3: a node3: b")
+	c.loadConfig(1, c.run(1, "crm configure show"))
+	c.checkFencingCutsBothSupplies()
+}
+
+// A management controller whose host list names only its own machine must not be used for another node.
+func TestDeviceChoiceRespectsHostListWithAnyHostCheck(t *testing.T) {
+	for _, check := range []string{"static-list", "status"} {
+		t.Run(check, func(t *testing.T) {
+			c := ipmiCluster(t, "pcmk_host_check="+check)
+			t.Log(c.try(1, "crm_verify -LV"))
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			c.pause(time.Second)
+			if log := c.read("ipmi.log"); !strings.HasPrefix(log, "off 192.0.2.3") {
+				t.Errorf("the service is active on %v after %q", c.activeNodes(), log)
+			}
+		})
+	}
+}
+
+func TestPriorityDelayProtectsServiceInSplit(t *testing.T) {
+	for title, command := range map[string]string{
+		"plain":           "crm_mon -1",
+		"earlier failure": "crm_resource --fail -r svc -N node2",
+		"refresh":         "crm_resource --refresh",
+		"peer in standby": "crm node standby node1",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 2)
+			for n := 1; n <= 2; n++ {
+				c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+			}
+			c.start(1, 2)
+			c.awaitOnline(1, 2)
+			c.loadConfig(1, sharedStrips+service+" meta priority=10\nlocation home svc 100: node2\n"+
+				"fencing_topology a,b\nproperty priority-fencing-delay=10s")
+			c.awaitService(2)
+			c.awaitIdle(1)
+			c.run(1, command)
+			c.pause(3 * time.Second)
+			c.awaitIdle(1)
+			c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12")
+			c.dropPackets("ip saddr 127.0.0.12 ip daddr 127.0.0.11")
+			c.awaitText("outlets.log", "b off")
+			c.pause(4 * time.Second)
+			if log := c.read("outlets.log"); strings.Contains(log, "off 2") {
+				t.Errorf("the node that should survive was switched:\n%s", log)
+			}
+		})
+	}
+}
+
+// An unconfirmed commit adds a level for node1. Its rollback must keep a later change to the level of node3.
+func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
+	for title, form := range map[string]struct{ shell, tool string }{
+		"control":    {"nodeN:", "node3"},
+		"names":      {"nodeN:", "node3"},
+		"patterns":   {"pattern:nodeN", "@node3"},
+		"attributes": {"attr:rack=N", "rack=3"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			level := func(n string) string { return " " + strings.ReplaceAll(form.shell, "N", n) + " a" }
+			c := outletCluster(t, sharedStrips+"fencing_topology"+level("3")+level("2"))
+			for _, n := range []string{"1", "2", "3"} {
+				c.run(1, "crm_attribute -N node"+n+" -n rack -v "+n)
+			}
+			levels := level("1") + level("3") + level("2")
+			if title == "control" {
+				levels = level("3") + level("2") + level("1")
+			}
+			c.write("levels.crm", 0o644, "fencing_topology"+levels+"\n")
+			c.write("script.crm", 0o644, "configure\nload update "+c.path("levels.crm")+"\ncommit --confirm 5s\n")
+			t.Log(c.run(1, "crm -f "+c.path("script.crm")))
+			c.run(2, "stonith_admin --register-level "+form.tool+" --index 1 --device b")
+			t.Log(c.run(1, "crm configure show fencing_topology"))
+			c.pause(8 * time.Second)
+			c.checkFencingCutsBothSupplies()
+		})
+	}
+}
