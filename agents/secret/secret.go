@@ -33,15 +33,15 @@ func IsPlaceholder(value string) bool { return value == placeholder }
 
 // ForAction returns the parameters for an action, with the secrets filled in. If a secret is
 // unavailable, it returns a failure result instead, and the action must not run. The exception
-// is a stop, which then runs with the unchanged parameters, because a resource must be stopped
-// even if its secrets are gone.
+// is a stop, which then runs with the remaining secrets, because a resource must be stopped
+// even if a secret is gone.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
 	whole, err := Resolve(dir, resource, params)
 	switch {
 	case err == nil:
 		return whole, nil
 	case action == "stop":
-		return params, nil
+		return resolveAvailable(dir, resource, params), nil
 	}
 	r := agents.Failed(agents.NotConfigured, agents.StatusNoSecrets, "%v", err)
 	return nil, &r
@@ -69,6 +69,20 @@ func Resolve(dir, resource string, params map[string]string) (map[string]string,
 		return params, nil
 	}
 	return out, nil
+}
+
+// resolveAvailable is like [Resolve], but keeps the placeholder of each secret that cannot be read.
+func resolveAvailable(dir, resource string, params map[string]string) map[string]string {
+	out := maps.Clone(params)
+	for name, value := range params {
+		if value != placeholder {
+			continue
+		}
+		if s, err := read(dir, resource, name); err == nil {
+			out[name] = s
+		}
+	}
+	return out
 }
 
 func read(dir, resource, name string) (string, error) {
