@@ -54,6 +54,7 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	c.checkOrders()
 	c.checkOperations()
 	c.checkFencing()
+	c.checkMountPoints()
 	slices.SortStableFunc(c.hints, func(a, b Hint) int { return a.Line - b.Line })
 	return c.hints
 }

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package advice
+
+import (
+	"path"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// checkMountPoints finds Filesystem resources that have the same directory. The agent identifies a file system only by
+// its mount point, so each of those resources takes the other's mount for its own, even if it is disabled.
+func (c *checker) checkMountPoints() {
+	owners := map[string]string{}
+	for primitive := range document.All(document.At(c.root, "configuration", "resources"), "primitive") {
+		agent := primitive
+		if template := c.byID[document.Get(primitive, "template")]; template != nil {
+			agent = template
+		}
+		if document.Get(agent, "type") != "Filesystem" || primitive.Parent().Tag == "bundle" {
+			continue
+		}
+		for set := range document.Children(primitive, "instance_attributes") {
+			dir := path.Clean(document.Get(document.ChildWith(c.resolveRef(set), "nvpair", "name", "directory"), "value"))
+			if owner := owners[dir]; owner != "" && owner != document.ID(primitive) && path.IsAbs(dir) {
+				c.addChosenHint(primitive, "%s is also the directory of %s, so one may unmount the other: "+
+					"use another directory, unless resource-discovery keeps them on separate nodes", dir, owner)
+			}
+			owners[dir] = document.ID(primitive)
+		}
+	}
+}
