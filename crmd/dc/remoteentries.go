@@ -81,7 +81,7 @@ func (s *nodeStates) markRemote(name string) {
 	if s.NodeEntry(name) == nil && !s.DefinesRemote(name) {
 		description = temporaryEntry
 	}
-	s.writer.write("node "+name, s.InUseUpdate(name, description))
+	s.writer.write("node "+name, s.InUseUpdate(name, document.Get(s.NodeState(name), status.AddressAttr), description))
 }
 
 // unmarkRemote deletes a node's [status.InUseAttr]. If that leaves the attribute set empty, it deletes the set too.

@@ -30,7 +30,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	kind := "container"
 	if !r.guest {
 		kind = "remote"
-		l.ensureNodeEntry(r.name)
+		l.ensureNodeEntry(r)
 	}
 	whole := true
 	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
@@ -57,12 +57,14 @@ func (l *Node) writeRemoteState(r *remote) {
 
 // ensureNodeEntry adds a remote node to the CIB's nodes section if it is missing there. The entry tells the scheduler
 // that resources may run on the remote node, even if the status section is lost. The method also sets
-// [status.InUseAttr], which keeps the entry in effect if the connection resource is deleted. The DC makes all later
-// updates to that attribute.
-func (l *Node) ensureNodeEntry(name string) {
+// [status.InUseAttr], which keeps the entry in effect if the connection resource is deleted, and records the machine's
+// address. Only the DC deletes that attribute.
+func (l *Node) ensureNodeEntry(r *remote) {
+	name := r.name
+	hasMoved := r.live && status.AddressInUse(l.Root, name) != r.address && (!r.shown || !l.heldElsewhere(name))
 	switch {
-	case l.DefinesRemote(name) && !status.IsMarkedInUse(l.Root, name):
-		l.ownWrite(l.InUseUpdate(name, ""), nil)
+	case l.DefinesRemote(name) && (hasMoved || !status.IsMarkedInUse(l.Root, name)):
+		l.ownWrite(l.InUseUpdate(name, r.address, ""), nil)
 	case l.NodeEntry(name) == nil:
 		nodes := document.New("nodes")
 		document.Add(nodes, "node", "id", name, "uname", name, "type", "remote")
@@ -75,21 +77,26 @@ func (l *Node) ensureNodeEntry(name string) {
 func (l *Node) restoreNodeEntries() {
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
 		if r := l.remotes[name]; r.shown && !r.guest && l.primitive(name) != nil {
-			l.ensureNodeEntry(name)
+			l.ensureNodeEntry(r)
 		}
 	}
 }
 
 // isAnotherMachine reports whether a remote node's connection now seems to lead to a different machine, while the old
 // machine may still be running resources. The signs are that the address has changed, and that the new snapshot has
-// none of the resources that the history shows as active. The history must then be kept until the node has been fenced.
+// none of the resources that may be active at the old address. The node must then be fenced before it is connected.
 func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
-	if r.guest || recorded == "" || recorded == r.address || !l.Runs(r.name) || !l.Options.Bool("stonith-enabled") {
+	isStatusLost := recorded == "" && !l.HasHistory(r.name)
+	if isStatusLost && l.Options.Bool("startup-fencing") {
+		recorded = status.AddressInUse(l.Root, r.name)
+	}
+	if r.guest || recorded == "" || recorded == r.address || l.IsRemoteIdle(r.name) || !l.Options.Bool("stonith-enabled") {
 		return false
 	}
+	unprobed := l.UnprobedOnRemote(r.name)
 	return !slices.ContainsFunc(mayBeRunning(r.name, snap), func(rsc string) bool {
-		return history.MayRun(l.HistoryOf(r.name, rsc))
+		return isStatusLost || history.MayRun(l.HistoryOf(r.name, rsc)) || slices.Contains(unprobed, rsc)
 	})
 }
 

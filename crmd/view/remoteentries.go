@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -41,9 +43,9 @@ func (c *Cluster) DefinedRemotes() []string {
 
 // InUseUpdate returns a request that sets [status.InUseAttr] for a remote node, and creates the node's entry if
 // necessary. The entry also gets the description, unless that is empty.
-func (c *Cluster) InUseUpdate(name, description string) cib.Request {
+func (c *Cluster) InUseUpdate(name, address, description string) cib.Request {
 	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: status.InUseAttr}
-	section, entry := place.Update(c.Root, "true")
+	section, entry := place.Update(c.Root, cmp.Or(address, "true"))
 	document.Set(entry, "type", "remote")
 	if description != "" {
 		document.Set(entry, "description", description)
@@ -60,11 +62,19 @@ func (c *Cluster) IsRemoteIdle(name string) bool {
 	if document.Get(state, "absent") == "true" {
 		return !c.Runs(name)
 	}
+	return document.Child(state, "lrm") != nil && !c.Runs(name) && len(c.UnprobedOnRemote(name)) == 0
+}
+
+// UnprobedOnRemote returns the resources that may be active on a remote node although they have no history there.
+func (c *Cluster) UnprobedOnRemote(name string) []string {
+	state := c.NodeState(name)
 	lrm := document.Child(state, "lrm")
 	listed := strings.Fields(document.Get(state, status.UnprobedAttr))
 	for _, e := range activelist.Parse(document.Get(lrm, activelist.Attr)) {
 		listed = append(listed, e.ID)
 	}
-	isUnprobed := func(rsc string) bool { return c.HistoryOf(name, rsc) == nil }
-	return lrm != nil && !c.Runs(name) && !slices.ContainsFunc(listed, isUnprobed)
+	return slices.DeleteFunc(listed, func(rsc string) bool {
+		last := history.Last(c.HistoryOf(name, rsc)) // A canceled probe leaves a history without records.
+		return last != nil && !history.IsPending(last)
+	})
 }

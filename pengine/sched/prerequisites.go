@@ -31,7 +31,8 @@ func (s *scheduler) banPrerequisites() {
 			case a == nil:
 			case n.Online && !n.Unclean && slices.Contains(r.Top(false).Nodes(false), n):
 				s.c.Warnings = appendNew(s.c.Warnings, r.top().ID+" runs on "+n.Name+
-					" but is ordered before that node's connection or container; remove the order, or stop the resource")
+					" but is ordered before that node's connection or container; remove the order, "+
+					"or a restart of the whole cluster can start a second copy")
 			default:
 				a.set(-infinity, why)
 			}

@@ -13,17 +13,29 @@ import (
 // it when it connects to the node. It deletes the attribute once the connection has been removed from the
 // configuration and the node is known to be idle. The node's entry in the nodes section cannot serve this purpose,
 // because removed nodes and guest nodes can have entries too.
+//
+// The value is the [ConnectionAddress] of the node's machine, or "true" if that is unknown.
 const InUseAttr = "remote-in-use"
 
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
-func IsMarkedInUse(root *etree.Element, id string) bool {
+func IsMarkedInUse(root *etree.Element, id string) bool { return inUseMark(root, id) != nil }
+
+// AddressInUse returns the address in the [InUseAttr] of the node with the given ID, or "" if there is none.
+func AddressInUse(root *etree.Element, id string) string {
+	if address := document.Get(inUseMark(root, id), "value"); address != "true" {
+		return address
+	}
+	return ""
+}
+
+func inUseMark(root *etree.Element, id string) *etree.Element {
 	entry := document.ChildWith(document.At(root, "configuration", "nodes"), "node", "id", id)
 	for set := range document.Children(entry, "instance_attributes") {
-		if document.ChildWith(set, "nvpair", "name", InUseAttr) != nil {
-			return true
+		if mark := document.ChildWith(set, "nvpair", "name", InUseAttr); mark != nil {
+			return mark
 		}
 	}
-	return false
+	return nil
 }
 
 // IsAbandoned reports whether the cluster has lost track of a remote node that was still in use: its connection
