@@ -206,7 +206,8 @@ func (c *Core) escalateLongOutages() {
 	}
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
-		if c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(now) < reportAfter) {
+		executor := d.outages[step.ExecutorDaemon]
+		if c.node.Withdraw(vital, executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)) {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",
