@@ -40,6 +40,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 			l.ack(m.Key, "the resource has to be probed first", cib.Version{})
 			return
 		}
+		if l.postponeReload(op) {
+			l.ack(m.Key, "the agent may have been upgraded, so the change may need a restart", cib.Version{})
+			return
+		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
 		// migrations.
 		version := l.Speakers.Version()

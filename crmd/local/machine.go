@@ -69,9 +69,12 @@ type machine struct {
 
 // An agent holds the cached metadata of a resource agent.
 type agent struct {
-	asked bool              // the metadata has been requested
+	asked bool              // a request for the metadata has not been answered yet
+	text  string            // the XML of meta, or "" if the last request failed
 	meta  *history.Metadata // nil until the executor has answered
 	held  []lrmd.Result     // results that wait for the metadata
+	// postponed holds the parameters of each resource's latest postponed reload; see [machine.postponeReload].
+	postponed map[string]map[string]string
 }
 
 func newMachine(c *view.Cluster, uuid, name string) *machine {

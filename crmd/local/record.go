@@ -22,25 +22,28 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// requestMetadata requests the metadata of an operation's agent, unless it has been requested
-// already.
-func (l *machine) requestMetadata(op lrmd.Op) {
-	if op.Agent.Class != "ocf" || l.agent(op.Agent).asked {
+// GotMetadata handles an agent's metadata, which is XML text.
+func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
+	a := l.agent(name)
+	isRepeated := a.asked && err == nil && text != "" && text == a.text
+	a.asked = false
+	if isRepeated {
 		return
 	}
-	l.agent(op.Agent).asked = true
-	l.Emit(step.Metadata{On: l.on, Agent: op.Agent})
-}
-
-// requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.
-// Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests later.
-func (l *machine) requestMetadataOfRestored() {
-	requested := map[lrmd.Agent]bool{}
-	for _, r := range l.history.Resources() {
-		if a := r.StartedBy; a.Class == "ocf" && !a.IsConnection() && !requested[a] {
-			requested[a] = true
-			l.Emit(step.Metadata{On: l.on, Agent: a})
-		}
+	var meta history.Metadata
+	if err == nil {
+		meta, err = history.ParseMetadata(text)
+	}
+	if err != nil {
+		l.Log(step.Info, "agent metadata unavailable", "agent", name.Type, "error", err.Error())
+		text = "" // request it again before the agent's next operation
+	}
+	a.meta, a.text = &meta, text
+	l.completeDigests(name, a.meta)
+	held := a.held
+	a.held = nil
+	for _, res := range held {
+		l.record(res)
 	}
 }
 
@@ -57,36 +60,6 @@ func (l *machine) completeDigests(name lrmd.Agent, meta *history.Metadata) {
 			}
 		}
 	}
-}
-
-// GotMetadata handles an agent's metadata, which is XML text.
-func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
-	a := l.agent(name)
-	var meta history.Metadata
-	if err == nil {
-		meta, err = history.ParseMetadata(text)
-	}
-	if err != nil {
-		l.Log(step.Info, "agent metadata unavailable", "agent", name.Type, "error", err.Error())
-		meta = history.Metadata{}
-		a.asked = false // request it again before the agent's next operation
-	}
-	a.meta = &meta
-	l.completeDigests(name, a.meta)
-	held := a.held
-	a.held = nil
-	for _, res := range held {
-		l.record(res)
-	}
-}
-
-func (l *machine) agent(name lrmd.Agent) *agent {
-	a := l.agents[name]
-	if a == nil {
-		a = &agent{}
-		l.agents[name] = a
-	}
-	return a
 }
 
 // LRMResult handles a result from the executor.

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// An agent's metadata decides whether a changed parameter needs a restart or only a reload. A wrong reload would leave
+// the service running with its old parameters, where a later stop would not find it. Agents can be upgraded at any
+// time, so the controller keeps asking the executor, which caches the metadata until the agent's file changes.
+
+// requestMetadata requests the metadata of an operation's agent if it is unknown, or if the operation starts or probes
+// a resource.
+func (l *machine) requestMetadata(op lrmd.Op) {
+	isDue := op.Action == "start" || op.Action == "migrate_from" || op.Action == "monitor" && op.Interval == 0
+	if isDue || l.agent(op.Agent).text == "" {
+		l.askForMetadata(op.Agent)
+	}
+}
+
+func (l *machine) askForMetadata(name lrmd.Agent) {
+	if a := l.agent(name); name.Class == "ocf" && !a.asked {
+		a.asked = true
+		l.Emit(step.Metadata{On: l.on, Agent: name})
+	}
+}
+
+// postponeReload reports whether a reload must not run now. If the reload changes a parameter that the known metadata
+// does not declare, the method first requests the metadata again. It keeps refusing the reload if that parameter turns
+// out to need a restart, which the DC plans once the CIB has the new digests.
+func (l *machine) postponeReload(op lrmd.Op) bool {
+	a := l.agent(op.Agent)
+	running, known := l.history.Instance(op.Resource)
+	if !op.IsReload() || !known || a.meta == nil {
+		return false
+	}
+	params := lrmd.InstanceParams(op.Params)
+	isChanged := func(name string) bool { return params[name] != running.Params[name] }
+	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) {
+		return a.asked || slices.ContainsFunc(a.meta.Restart, isChanged)
+	}
+	for name := range params { // any order: one match is enough
+		if isChanged(name) && !slices.Contains(a.meta.Declared, name) {
+			a.postponed[op.Resource] = params
+			l.askForMetadata(op.Agent)
+			return true
+		}
+	}
+	return false
+}
+
+// requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.
+// Results are recorded without waiting for the metadata, because [machine.completeDigests] can add the digests later.
+func (l *machine) requestMetadataOfRestored() {
+	requested := map[lrmd.Agent]bool{}
+	for _, r := range l.history.Resources() {
+		if a := r.StartedBy; a.Class == "ocf" && !a.IsConnection() && !requested[a] {
+			requested[a] = true
+			l.Emit(step.Metadata{On: l.on, Agent: a})
+		}
+	}
+}
+
+func (l *machine) agent(name lrmd.Agent) *agent {
+	a := l.agents[name]
+	if a == nil {
+		a = &agent{postponed: map[string]map[string]string{}}
+		l.agents[name] = a
+	}
+	return a
+}

@@ -1,0 +1,128 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"crypto/md5"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// versionedAgent supports reloads. Its second version adds the parameter "port", which needs a restart.
+const versionedAgent = `#!/bin/sh
+cd @DIR@
+file=active-${QUORATE_ROOT##*/}$OCF_RESKEY_port
+case $1 in monitor | meta-data) ;; *) echo "$1 $file" >>actions.log ;; esac
+case $1 in
+meta-data) echo '<resource-agent name="db"><version>1.1</version><parameters>@NEW@` + restartParameter + `
+<parameter name="size" reloadable="1"><content type="string"/></parameter></parameters>
+<actions><action name="reload-agent"/></actions></resource-agent>' ;;
+start) touch "$file" ;;
+stop) rm -f "$file" ;;
+monitor) [ -e "$file" ] || exit 7 ;;
+esac
+`
+
+func TestNewParameterOfUpgradedAgentRestartsService(t *testing.T) {
+	const port = `<parameter name="port"><content type="string"/></parameter>`
+	for title, before := range map[string]string{"control": port, "stopped": "", "running": ""} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, "")
+			install := func(parameter string) {
+				c.write("ocf/test/db", 0o755, strings.NewReplacer("@DIR@", c.dir, "@NEW@", parameter).Replace(versionedAgent))
+			}
+			install(before)
+			c.loadConfig(1, "primitive svc ocf:test:db op monitor interval=2s"+preferNode3)
+			c.awaitService(3)
+			if title != "running" {
+				c.run(1, "crm resource stop svc")
+			}
+			c.awaitIdle(1)
+			install(port)
+			for _, line := range []string{
+				"crm resource start svc", "crm_resource -r svc -p port -v 8080", "crm_standby -N node3 -v on",
+			} {
+				c.run(1, line)
+				c.pause(2 * time.Second)
+				c.awaitIdle(1)
+			}
+			if holders := c.activeNodes(); len(holders) != 1 {
+				t.Errorf("the service runs on %v:\n%s", holders, c.read("actions.log"))
+			}
+		})
+	}
+}
+
+// The service is identified by one secret. Only its other secret, a password, is lost.
+func TestLostPasswordDoesNotHideServiceFromStop(t *testing.T) {
+	for title, mark := range map[string]string{"control": "active", "two secrets": "lrm://"} {
+		t.Run(title, func(t *testing.T) {
+			const dir = "/var/lib/pacemaker/lrm/secrets/svc/"
+			c := newHookedCluster(t, "")
+			for n := 1; n <= 3; n++ {
+				for param, value := range map[string]string{"mark": "active", "password": "example"} {
+					c.write(name(n)+dir+param, 0o600, value)
+					c.write(name(n)+dir+param+".sign", 0o600, fmt.Sprintf("%x", md5.Sum([]byte(value))))
+				}
+			}
+			c.loadConfig(1, `primitive svc ocf:test:service params password="lrm://" mark="`+mark+`" op monitor interval=2s`+preferNode3)
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.check(os.Remove(c.path("node3", dir, "password")))
+			c.checkAtMostOneInstance(8 * time.Second)
+		})
+	}
+}
+
+func TestSlowStopSurvivesExecutorCrashAfterAnotherCommand(t *testing.T) {
+	for title, line := range map[string]string{
+		"control": "crm_mon -1",
+		"standby": "crm_standby -N node2 -v on",
+		"promote": "crm_attribute -l forever -n master-svc -N node1 -v 10",
+		"refresh": "crm_resource --refresh -r svc",
+		"undo":    "crm_standby -N node3 -v off",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, hookedClone+"notify=true")
+			c.write("hook-stop-node3", 0o644, "sleep 8")
+			c.run(1, "crm_standby -N node3 -v on")
+			c.awaitCreation("ran-stop-node3")
+			c.run(1, line)
+			c.pause(3 * time.Second)
+			c.restartExecutorOfNode3(syscall.SIGKILL)
+			c.pause(8 * time.Second)
+			if c.fencings() > 0 {
+				t.Errorf("node3 was fenced:\n%s", c.run(1, "crm_mon -1"))
+			}
+		})
+	}
+}
+
+// The executor works again three seconds before the node withdraws because of its CIB daemon.
+func TestWithdrawalUsesExecutorThatHasReturned(t *testing.T) {
+	for title, before := range map[string]time.Duration{"control": time.Second, "recent outage": 8 * time.Second} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3, "token: 5000")
+			c.start(1, 2)
+			for _, daemons := range []string{"messagingd,pengined,transitiond,crmd", "cibd", "lrmd"} {
+				c.startDaemons(3, daemons)
+			}
+			c.awaitOnline(1, 2, 3)
+			c.loadConfig(1, noFencing+service+preferNode3)
+			c.awaitService(3)
+			c.pause(7 * time.Second)
+			c.signal(3, "cibd", syscall.SIGKILL)
+			c.pause(before)
+			c.signal(3, "lrmd", syscall.SIGKILL)
+			c.pause(7 * time.Second)
+			c.startDaemons(3, "lrmd")
+			c.checkAtMostOneInstance(30 * time.Second)
+			c.awaitService(1, 2)
+		})
+	}
+}
