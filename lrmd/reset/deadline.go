@@ -99,6 +99,20 @@ func (g *Guard) enforce(due time.Duration) {
 	}
 }
 
+// limitPowerOffLocked resets the machine when the watchdog is due, in case a power-off has not completed by then. Linux
+// stops most watchdogs before a power-off and then waits for each disk, while all processes keep running.
+func (g *Guard) limitPowerOffLocked(now time.Duration) {
+	if g.powerOffLimit != nil {
+		return
+	}
+	left := max(g.deadline-now, 0)
+	if g.deadline == 0 {
+		left = g.watcher.Timeouts().Watchdog
+	}
+	// The function must not take mu, which the blocked power-off holds. There is no fallback if the reset fails.
+	g.powerOffLimit = g.Clock.AfterFunc(left, func() { _ = g.End(sbd.Reset) })
+}
+
 // closeWatchdog closes an armed watchdog so that it still expires at the current deadline. The device must
 // enforce that deadline itself, because another executor might never start.
 func (g *Guard) closeWatchdog() {

@@ -77,6 +77,7 @@ type Guard struct {
 	loggedSlot   string        // guarded by mu; the unwatched slot that was last logged
 	// loggedUnsaved is guarded by mu. It is set once a failure to create stateFile has been logged.
 	loggedUnsaved bool
+	powerOffLimit clock.Timer // guarded by mu; see [Guard.limitPowerOffLocked]
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -359,6 +360,9 @@ func (g *Guard) applyLocked(healthy bool) error {
 	switch o := g.watcher.Order(now, healthy); {
 	case o.End.Pill():
 		g.Log.Error("self-fencing this machine now", "how", o.End.String(), "why", o.Why)
+		if o.End == sbd.Off {
+			g.limitPowerOffLocked(now)
+		}
 		return g.End(o.End)
 	case o.Feed > 0:
 		return g.feedLocked(sbdUser, o.Feed, now)

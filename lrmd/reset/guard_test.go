@@ -178,3 +178,26 @@ func TestRestartedExecutorDistinguishesOldAndNewPoisonPills(t *testing.T) {
 		m.must(<-sent)
 	})
 }
+
+func TestUnfinishedPowerOffBecomesReset(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.vouch()
+		m.mu.Lock()
+		end := m.End
+		m.End = func(pill sbd.Message) error {
+			if pill != sbd.Off {
+				return end(pill)
+			}
+			m.timer.Stop() // The kernel stops the watchdog, and the machine keeps running.
+			return nil
+		}
+		m.mu.Unlock()
+		sent := make(chan error, 1)
+		go func() {
+			sent <- disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{m.disk()}}, "one", sbd.Off)
+		}()
+		m.advance(3*time.Second, nil)
+		m.must(<-sent)
+		m.advance(0, "reset")
+	})
+}

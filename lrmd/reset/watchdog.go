@@ -124,7 +124,7 @@ func (w *Watchdog) armedDevice() string {
 }
 
 // End resets, powers off or crashes the machine as the poison pill demands, without
-// waiting for the watchdog. The watchdog stays armed.
+// waiting for the watchdog. A power-off can stop the watchdog, and blocks if a disk hangs.
 func (w *Watchdog) End(pill sbd.Message) error {
 	key, call := "b", unix.LINUX_REBOOT_CMD_RESTART
 	switch pill {
