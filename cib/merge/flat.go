@@ -143,8 +143,6 @@ func childrenOf(e *etree.Element) siblings {
 		switch {
 		case c.Tag == "nvpair":
 			k.name = cmp.Or(document.Get(c, "name"), k.name)
-		case c.Tag == "fencing-level":
-			k.name = cmp.Or(levelName(c), k.name)
 		case e.Tag == tagPool: // resources with the same ID match even if their tags differ
 			k.tag = ""
 		}

@@ -15,7 +15,7 @@ import (
 // Shells number fencing levels by position, so one ID can name the levels of different nodes in two versions of a
 // configuration. Matching them by ID would move devices from one node's level to another's.
 
-// levelName identifies a fencing level by its target and index. It returns "" for a stub; see [prune].
+// levelName identifies a fencing level by its target and index. It returns "" for other elements.
 func levelName(level *etree.Element) string {
 	var parts []string
 	for _, name := range []string{"target", "target-pattern", "target-attribute", "target-value", "index"} {
@@ -24,6 +24,33 @@ func levelName(level *etree.Element) string {
 		}
 	}
 	return strings.Join(parts, " ")
+}
+
+// keyLevelsByName changes the keys in several versions of a fencing topology from IDs to the result of [levelName]. If a
+// level has several elements in any version, its keys also include the IDs.
+func keyLevelsByName(versions ...*siblings) {
+	isShared := map[string]bool{"": true}
+	for _, s := range versions {
+		seen := map[string]bool{}
+		for _, k := range s.keys {
+			name := levelName(s.at[k])
+			isShared[name] = isShared[name] || seen[name]
+			seen[name] = true
+		}
+	}
+	for _, s := range versions {
+		renamed := siblings{at: map[childKey]*etree.Element{}}
+		for _, k := range s.keys {
+			level := s.at[k]
+			if name := levelName(level); isShared[name] {
+				k.name += " " + name
+			} else {
+				k.name = name
+			}
+			renamed.keys, renamed.at[k] = append(renamed.keys, k), level
+		}
+		*s = renamed
+	}
 }
 
 // renameDuplicateLevels gives the fencing levels of a merged document distinct IDs.

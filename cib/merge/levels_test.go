@@ -25,10 +25,11 @@ func withLevels(text string) *etree.Element {
 
 func TestFencingLevelsAreMatchedByTarget(t *testing.T) {
 	for title, c := range map[string]struct{ base, ours, theirs, want string }{
-		"we shift the IDs":    {"f:n1:a g:n2:a", "f:n2:a", "f:n1:a g:n2:a,b", "f:n2:a,b"},
-		"they shift the IDs":  {"f:n2:a", "f:n2:a,b", "f:n1:a g:n2:a", "f:n1:a g:n2:a,b"},
-		"both use one new ID": {"f:n1:a", "f:n1:a g:n2:a", "f:n1:a g:n3:b", "f:n1:a g:n2:a g-2:n3:b"},
-		"they reuse an ID":    {"f:n1:a g:n2:a", "f:n1:a", "f:n1:a g:n3:b", "f:n1:a g:n3:b"},
+		"we shift the IDs":               {"f:n1:a g:n2:a", "f:n2:a", "f:n1:a g:n2:a,b", "f:n2:a,b"},
+		"they shift the IDs":             {"f:n2:a", "f:n2:a,b", "f:n1:a g:n2:a", "f:n1:a g:n2:a,b"},
+		"both use one new ID":            {"f:n1:a", "f:n1:a g:n2:a", "f:n1:a g:n3:b", "f:n1:a g:n2:a g-2:n3:b"},
+		"one level has several elements": {"f:n1:a", "f:n1:a g:n1:c", "f:n1:a h:n1:b", "f:n1:a g:n1:c h:n1:b"},
+		"they reuse an ID":               {"f:n1:a g:n2:a", "f:n1:a", "f:n1:a g:n3:b", "f:n1:a g:n3:b"},
 	} {
 		change, err := Parse(Diff(withLevels(c.base), withLevels(c.ours)).Bytes())
 		if err != nil {

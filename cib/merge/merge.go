@@ -78,6 +78,9 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 // prune shrinks a change by replacing each unchanged descendant with a stub that has only a name. It
 // modifies both arguments.
 func prune(before, after *etree.Element) {
+	if before.Tag == "fencing-topology" {
+		return // [keyLevelsByName] needs the unchanged levels too.
+	}
 	is := childrenOf(after)
 	for k, a := range childrenOf(before).at {
 		switch b := is.at[k]; {
@@ -118,6 +121,9 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 	}
 	m.mergeAttributes(now, before, after)
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
+	if now.Tag == "fencing-topology" {
+		keyLevelsByName(&was, &is, &here)
+	}
 	m.mergeOrder(now, was, is, here)
 	for _, k := range was.keys {
 		switch {
