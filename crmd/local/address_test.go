@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 func TestMachineAtNewAddressIsRefusedWhileFormerMayRunResources(t *testing.T) {
@@ -26,7 +27,7 @@ func TestMachineAtNewAddressIsRefusedWhileFormerMayRunResources(t *testing.T) {
 		"refresh, same machine":    {state: canceledProbe, address: "new 3121", running: []string{"fs"}},
 	} {
 		root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="far" uname="far" type="remote">
-			<instance_attributes id="set"><nvpair id="mark" name="remote-in-use" value="old 3121"/></instance_attributes>
+			<instance_attributes id="set"><nvpair id="mark" name="remote-in-use" value="` + status.InUseValue("old 3121") + `"/></instance_attributes>
 			</node></nodes></configuration><status>` + c.state + `</status></cib>`))
 		if err != nil {
 			t.Fatal(err)

@@ -61,7 +61,8 @@ func (l *Node) writeRemoteState(r *remote) {
 // address. Only the DC deletes that attribute.
 func (l *Node) ensureNodeEntry(r *remote) {
 	name := r.name
-	hasMoved := r.live && status.AddressInUse(l.Root, name) != r.address && (!r.shown || !l.heldElsewhere(name))
+	hasMoved := r.live && status.RecordedInUseValue(l.Root, name) != status.InUseValue(r.address) &&
+		(!r.shown || !l.heldElsewhere(name))
 	switch {
 	case l.DefinesRemote(name) && (hasMoved || !status.IsMarkedInUse(l.Root, name)):
 		l.ownWrite(l.InUseUpdate(name, r.address, ""), nil)
@@ -88,10 +89,11 @@ func (l *Node) restoreNodeEntries() {
 func (l *Node) isAnotherMachine(r *remote, snap lrmd.Snapshot) bool {
 	recorded := document.Get(l.NodeState(r.name), status.AddressAttr)
 	isStatusLost := recorded == "" && !l.HasHistory(r.name)
-	if isStatusLost && l.Options.Bool("startup-fencing") {
-		recorded = status.AddressInUse(l.Root, r.name)
+	hasMoved := recorded != "" && recorded != r.address
+	if mark := status.RecordedInUseValue(l.Root, r.name); isStatusLost && l.Options.Bool("startup-fencing") {
+		hasMoved = !slices.Contains([]string{"", status.InUseValue(""), status.InUseValue(r.address)}, mark)
 	}
-	if r.guest || recorded == "" || recorded == r.address || l.IsRemoteIdle(r.name) || !l.Options.Bool("stonith-enabled") {
+	if r.guest || !hasMoved || l.IsRemoteIdle(r.name) || !l.Options.Bool("stonith-enabled") {
 		return false
 	}
 	unprobed := l.UnprobedOnRemote(r.name)

@@ -4,7 +4,6 @@
 package view
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -45,7 +44,7 @@ func (c *Cluster) DefinedRemotes() []string {
 // necessary. The entry also gets the description, unless that is empty.
 func (c *Cluster) InUseUpdate(name, address, description string) cib.Request {
 	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: status.InUseAttr}
-	section, entry := place.Update(c.Root, cmp.Or(address, "true"))
+	section, entry := place.Update(c.Root, status.InUseValue(address))
 	document.Set(entry, "type", "remote")
 	if description != "" {
 		document.Set(entry, "description", description)

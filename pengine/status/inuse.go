@@ -4,6 +4,9 @@
 package status
 
 import (
+	"crypto/sha256"
+	"fmt"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
@@ -14,18 +17,24 @@ import (
 // configuration and the node is known to be idle. The node's entry in the nodes section cannot serve this purpose,
 // because removed nodes and guest nodes can have entries too.
 //
-// The value is the [ConnectionAddress] of the node's machine, or "true" if that is unknown.
+// The value is the [InUseValue] of the address of the node's machine.
 const InUseAttr = "remote-in-use"
 
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
 func IsMarkedInUse(root *etree.Element, id string) bool { return inUseMark(root, id) != nil }
 
-// AddressInUse returns the address in the [InUseAttr] of the node with the given ID, or "" if there is none.
-func AddressInUse(root *etree.Element, id string) string {
-	if address := document.Get(inUseMark(root, id), "value"); address != "true" {
-		return address
+// InUseValue returns the value of [InUseAttr] for a [ConnectionAddress], which is "" if it is unknown. The value is a
+// digest, so that it does not change if an administrator replaces the address throughout a saved configuration.
+func InUseValue(address string) string {
+	if address == "" {
+		return "true"
 	}
-	return ""
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(address)))
+}
+
+// RecordedInUseValue returns the value of [InUseAttr] for the node with the given ID, or "" if it has none.
+func RecordedInUseValue(root *etree.Element, id string) string {
+	return document.Get(inUseMark(root, id), "value")
 }
 
 func inUseMark(root *etree.Element, id string) *etree.Element {
