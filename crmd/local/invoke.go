@@ -44,6 +44,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 			l.ack(m.Key, "the agent may have been upgraded, so the change may need a restart", cib.Version{})
 			return
 		}
+		if op.IsReload() && l.lacksMetadata(op.Agent) {
+			l.record(refusedResult(op, errNoMetadata, l.Now.Wall)) // The recovery restarts the resource.
+			return
+		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
 		// migrations.
 		version := l.Speakers.Version()

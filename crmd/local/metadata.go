@@ -4,6 +4,7 @@
 package local
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -43,16 +44,27 @@ func (l *machine) postponeReload(op lrmd.Op) bool {
 	params := lrmd.InstanceParams(op.Params)
 	isChanged := func(name string) bool { return params[name] != running.Params[name] }
 	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) {
-		return a.asked || slices.ContainsFunc(a.meta.Restart, isChanged)
-	}
-	for name := range params { // any order: one match is enough
-		if isChanged(name) && !slices.Contains(a.meta.Declared, name) {
-			a.postponed[op.Resource] = params
-			l.askForMetadata(op.Agent)
+		if a.asked || slices.ContainsFunc(a.meta.Restart, isChanged) {
 			return true
 		}
+		delete(a.postponed, op.Resource)
+		return false
 	}
-	return false
+	isUndeclared := func(name string) bool { return isChanged(name) && !slices.Contains(a.meta.Declared, name) }
+	if !l.lacksMetadata(op.Agent) && !slices.ContainsFunc(slices.Collect(maps.Keys(params)), isUndeclared) {
+		return false
+	}
+	a.postponed[op.Resource] = params
+	l.askForMetadata(op.Agent)
+	return true
+}
+
+var errNoMetadata = errors.New("the agent's meta-data action failed, so it is unknown whether a reload can apply the change")
+
+// lacksMetadata reports whether the last request for an agent's metadata has failed.
+func (l *machine) lacksMetadata(name lrmd.Agent) bool {
+	a := l.agent(name)
+	return a.meta != nil && a.text == ""
 }
 
 // requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.

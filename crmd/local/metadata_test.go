@@ -56,5 +56,8 @@ func TestReloadWithUndeclaredParameterWaitsForMetadata(t *testing.T) {
 		if got := l.postponeReload(reload); got != needsRestart {
 			t.Errorf("the reload is refused: %t, want %t", got, needsRestart)
 		}
+		if !l.postponeReload(reload) {
+			t.Error("a later reload relied on the same check")
+		}
 	}
 }
