@@ -28,7 +28,7 @@ func Read(root *etree.Element, now time.Time) Cluster {
 	if root == nil {
 		return Cluster{}
 	}
-	return Evaluate(document.Section(root, "crm_config"), &rule.Input{Now: now})
+	return Evaluate(document.Resolved(root, document.Section(root, "crm_config")), &rule.Input{Now: now})
 }
 
 // Evaluate returns the options in a crm_config element, which may be nil. Rules are

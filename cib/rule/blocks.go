@@ -69,7 +69,7 @@ func readBlock(b *etree.Element, in *Input, values Values) {
 			continue
 		}
 		name, value := p.SelectAttr("name"), p.SelectAttr("value")
-		if name == nil || value == nil {
+		if name == nil || name.Value == "" || value == nil {
 			continue
 		}
 		if strings.EqualFold(value.Value, "#default") {

@@ -405,7 +405,6 @@ func (u *upgrader310) restoreReferences() {
 		xpaths = xpaths || e.Tag == "acl_permission" && has(e, "xpath")
 		id, ok := document.Lookup(e, "id")
 		if ok && u.copies[e] && (originals[id] || seen[id]) {
-			walkTree(e, func(k *etree.Element) { seen[document.ID(k)] = true })
 			e.Attr, e.Child = nil, nil
 			document.Set(e, "id-ref", id)
 			return

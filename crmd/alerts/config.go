@@ -37,7 +37,7 @@ type alert struct {
 // Read returns the enabled alerts of a CIB.
 func Read(root *etree.Element, now time.Time) Config {
 	var c Config
-	for e := range document.Children(document.Section(root, "alerts"), "alert") {
+	for e := range document.Children(document.Resolved(root, document.Section(root, "alerts")), "alert") {
 		a := alert{
 			id: document.ID(e), path: document.Get(e, "path"), timeout: defaultTimeout, format: defaultFormat,
 			kinds: map[Kind]bool{Node: true, Fencing: true, Resource: true}, env: map[string]string{},

@@ -61,9 +61,13 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		rejectCall(v, ev)
 		return v.Take()
 	}
+	optionsChanged := v.UpdateTimedOptions()
 	c.observeDaemons(ev)
 	c.handle(ev)
 	if !c.hasEnded() {
+		if optionsChanged {
+			c.node.Configured()
+		}
 		c.joinGroupIfReady()
 		c.node.Proceed()
 		c.node.ShowRefusal()

@@ -43,3 +43,17 @@ func TestHostListAppliesOrCausesWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestLevelMatchesAttributeThatIsSetByReference(t *testing.T) {
+	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="node1">
+		<instance_attributes id="rack"><nvpair id="pair" name="rack" value="1"/></instance_attributes></node>
+		<node id="2" uname="node2"><instance_attributes id-ref="rack"/></node></nodes><fencing-topology>
+		<fencing-level id="both" index="1" target-attribute="rack" target-value="1" devices="a,b"/>
+		</fencing-topology></configuration></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := Levels(root, []Device{{ID: "a"}, {ID: "b"}}, "node2"); len(got) != 1 || len(got[0]) != 2 {
+		t.Errorf("got the levels %v, want one with both devices", got)
+	}
+}

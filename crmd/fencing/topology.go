@@ -167,7 +167,7 @@ func levelMatches(root, l *etree.Element, target string) bool {
 	for n := range document.Children(nodes, "node") {
 		if strings.EqualFold(document.Get(n, "uname"), target) {
 			attrs := map[string]string{}
-			rule.Blocks(n, "instance_attributes", "", &rule.Input{}, attrs)
+			rule.Blocks(document.Resolved(root, n), "instance_attributes", "", &rule.Input{}, attrs)
 			return attrs[name] == document.Get(l, "target-value")
 		}
 	}

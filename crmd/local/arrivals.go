@@ -23,7 +23,7 @@ import (
 // cleared, because a resource can still arrive after allow-migrate was removed. A migration may already be running,
 // or the change may have been made without quorum, unseen by the other nodes.
 func (l *Node) noteMigratableResources() {
-	for pair := range document.All(document.Child(l.Root, "configuration"), "nvpair") {
+	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
 		if document.Get(pair, "name") == "allow-migrate" && value.True(document.Get(pair, "value")) {
 			l.watchdog.resourcesMigrate = true
 			return

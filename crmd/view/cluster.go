@@ -113,6 +113,8 @@ type Cluster struct {
 	Stale   bool // the CIB watch has failed, so Root may be out of date
 	Seen    Index
 	Options options.Cluster
+	// timedOptionsAt is the time for which Options was evaluated. It is zero if no option depends on the time.
+	timedOptionsAt time.Time
 	// CIBCheck records whether Root is known to hold every acknowledged write.
 	CIBCheck CIBCheck
 
@@ -209,9 +211,6 @@ func (c *Cluster) Input(in fsa.Input, cause string) {
 	c.Emit(step.StateChanged{From: c.State, To: next, Input: in, Cause: cause})
 	c.State = next
 }
-
-// ReadOptions rereads the cluster options from the CIB.
-func (c *Cluster) ReadOptions() { c.Options = options.Read(c.Root, c.Now.Wall) }
 
 // Devices returns the fence devices with their parameters for the given node, or for no
 // particular node if the name is empty.

@@ -38,7 +38,7 @@ const capacityResource = "\x00capacity"
 // resources that have utilization are also related.
 func findRelations(cib *etree.Element) *relations {
 	r := &relations{parent: map[string]string{}, configured: map[string]bool{}, expansions: map[string][]string{}}
-	conf := document.Child(cib, "configuration")
+	conf := document.Resolved(cib, document.Child(cib, "configuration"))
 	counts := false
 	for p := range document.All(document.Child(conf, "crm_config"), "nvpair") {
 		if document.Get(p, "name") == "placement-strategy" && document.Get(p, "value") != "default" {
@@ -104,7 +104,7 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 
 // readContainers puts each container into one set with its guest node and the resources that it
 // hosts. It reads the meta-attributes "remote-node" and "container", including those that come from
-// a template or an id-ref.
+// a template.
 func (r *relations) readContainers(resources *etree.Element) {
 	for top := range document.Children(resources, "") {
 		owners := []string{document.ID(top)}
@@ -112,8 +112,7 @@ func (r *relations) readContainers(resources *etree.Element) {
 			owners = r.expansions[document.ID(top)]
 		}
 		for set := range document.All(top, "meta_attributes") {
-			for pair := range document.Children(dereference(resources, set), "nvpair") {
-				pair = dereference(resources, pair)
+			for pair := range document.Children(set, "nvpair") {
 				if name := document.Get(pair, "name"); name != "remote-node" && name != "container" {
 					continue
 				}
@@ -123,14 +122,6 @@ func (r *relations) readContainers(resources *etree.Element) {
 			}
 		}
 	}
-}
-
-// dereference returns the element that e refers to with id-ref, or e if it has no such attribute.
-func dereference(resources, e *etree.Element) *etree.Element {
-	if id := document.Get(e, "id-ref"); id != "" {
-		return document.ByID(resources, e.Tag, id)
-	}
-	return e
 }
 
 // readConstraint puts all resources that a constraint refers to into the same set.

@@ -12,9 +12,6 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// maxRefs limits the number of id-ref references that are resolved in one document.
-const maxRefs = 10000
-
 // normalize rewrites a CIB in place so that unpacking has to handle only one syntax. It replaces
 // id-ref references with copies, converts master elements to clones, splits constraints that have
 // several rules, and converts lifetimes to rules.
@@ -23,10 +20,7 @@ func normalize(root *etree.Element) *etree.Element {
 	if config == nil {
 		return root
 	}
-	if hasRefs(config) {
-		refs := 0
-		resolveRefs(config, document.NewIndex(config), &refs, 0)
-	}
+	document.ResolveReferences(config, config)
 	for m := range document.All(document.Child(config, "resources"), "") {
 		if m.Tag == "master" {
 			convertToPromotableClone(m)
@@ -51,48 +45,6 @@ func normalize(root *etree.Element) *etree.Element {
 		constraints.AddChild(t)
 	}
 	return root
-}
-
-// hasRefs reports whether any element in the tree has an id-ref attribute.
-func hasRefs(e *etree.Element) bool {
-	for k := range document.All(e, "") {
-		if _, has := document.Lookup(k, "id-ref"); has {
-			return true
-		}
-	}
-	return false
-}
-
-// maxRefDepth limits how deeply id-ref references may be nested.
-const maxRefDepth = 16
-
-// resolveRefs replaces each element that has an id-ref attribute with a copy of the referenced
-// element.
-func resolveRefs(e *etree.Element, index document.Index, refs *int, depth int) {
-	if depth > maxRefDepth {
-		return
-	}
-	for i, t := range e.Child {
-		k, ok := t.(*etree.Element)
-		if !ok {
-			continue
-		}
-		ref, has := document.Lookup(k, "id-ref")
-		target := index[ref]
-		if has && target != nil && target.Tag == k.Tag && target != k && *refs < maxRefs {
-			*refs++
-			cp := document.Clone(target)
-			if name, named := document.Lookup(k, "name"); named && k.Tag == "nvpair" {
-				document.Set(cp, "name", name)
-			}
-			e.RemoveChildAt(i)
-			e.InsertChildAt(i, cp)
-			k = cp
-			resolveRefs(k, index, refs, depth+1)
-			continue
-		}
-		resolveRefs(k, index, refs, depth)
-	}
 }
 
 // convertToPromotableClone converts a legacy master element to a promotable clone.

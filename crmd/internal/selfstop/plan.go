@@ -12,6 +12,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/schema"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/internal/outcome"
 	"github.com/quorate/quorate/lrmd"
@@ -77,8 +78,9 @@ func buildStopInput(cib *etree.Element, host Node, guests []Node) *etree.Element
 // member, is in standby, and runs the resources without any earlier failure.
 func buildInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	uuid, name := host.UUID, host.Name
-	root := document.Clone(cib)
+	root := document.Clone(schema.Current(cib))
 	conf, status := child(root, "configuration"), child(root, "status")
+	document.ResolveReferences(conf, conf) // The overrides must also replace the values that are set by reference.
 	for _, o := range optionOverrides {
 		overrideOption(child(conf, "crm_config"), "cluster_property_set", o[0], o[1])
 	}

@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package document
+
+import "github.com/beevik/etree"
+
+// maxRefs limits the number of id-ref references that are resolved in one document.
+const maxRefs = 10000
+
+// ResolveReferences replaces each descendant of e that has an id-ref attribute with a copy of the element in config that
+// it refers to.
+func ResolveReferences(config, e *etree.Element) {
+	if hasRefs(e) {
+		refs := 0
+		resolveRefs(e, NewIndex(config), &refs, 0)
+	}
+}
+
+// Resolved is like [ResolveReferences] for a part of the CIB root, but modifies nothing. It returns a copy of e if e
+// contains references, and otherwise e itself, which may be nil.
+func Resolved(root, e *etree.Element) *etree.Element {
+	if hasRefs(e) {
+		e = Clone(e)
+		ResolveReferences(Child(root, "configuration"), e)
+	}
+	return e
+}
+
+// hasRefs reports whether any element in the tree has an id-ref attribute.
+func hasRefs(e *etree.Element) bool {
+	for k := range All(e, "") {
+		if _, has := Lookup(k, "id-ref"); has {
+			return true
+		}
+	}
+	return false
+}
+
+// maxRefDepth limits how deeply id-ref references may be nested.
+const maxRefDepth = 16
+
+// resolveRefs replaces each element that has an id-ref attribute with a copy of the referenced
+// element.
+func resolveRefs(e *etree.Element, index Index, refs *int, depth int) {
+	if depth > maxRefDepth {
+		return
+	}
+	for i, t := range e.Child {
+		k, ok := t.(*etree.Element)
+		if !ok {
+			continue
+		}
+		ref, has := Lookup(k, "id-ref")
+		target := index[ref]
+		if has && target != nil && target.Tag == k.Tag && target != k && *refs < maxRefs {
+			*refs++
+			cp := Clone(target)
+			if name, named := Lookup(k, "name"); named && k.Tag == "nvpair" {
+				Set(cp, "name", name)
+			}
+			e.RemoveChildAt(i)
+			e.InsertChildAt(i, cp)
+			k = cp
+			resolveRefs(k, index, refs, depth+1)
+			continue
+		}
+		resolveRefs(k, index, refs, depth)
+	}
+}
