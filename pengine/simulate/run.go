@@ -107,6 +107,21 @@ func (r *Run) execute(a *graph.Action) {
 		r.report(clusterAction{a.Operation, "", a.OnNode})
 	case a.Primitive != nil:
 		r.runResourceAction(a)
+		r.recordMachine(a)
+	}
+}
+
+// recordMachine updates the records of a remote or guest node's machine after its connection has started, as the
+// controller does. A CIB that comes from Pacemaker has no such records.
+func (r *Run) recordMachine(a *graph.Action) {
+	if !a.OfConnection() || a.Operation != "start" || r.failed[a.ID] {
+		return
+	}
+	state := document.ChildWith(document.Child(r.CIB, "status"), "node_state", "uname", a.Primitive.ID)
+	if document.Get(state, status.KindAttr) != "" {
+		params := map[string]string{"addr": a.Attr("addr"), "server": a.Attr("server"), "port": a.Attr("port")}
+		address := status.ConnectionAddress(a.Primitive.ID, params)
+		updateAttrs(r.CIB, state, status.MachineAttrs(address, a.Attr("CRM_meta_container"))...)
 	}
 }
 

@@ -30,6 +30,16 @@ func ConnectionAddress(node string, params map[string]string) string {
 	return cmp.Or(params["addr"], params["server"], node) + " " + cmp.Or(params["port"], "3121")
 }
 
+// MachineAttrs returns the alternating names and values of the node_state attributes that describe the machine of a
+// remote or guest node. The container is "" for a remote node.
+func MachineAttrs(address, container string) []string {
+	kind := "container"
+	if container == "" {
+		kind = "remote"
+	}
+	return []string{AddressAttr, address, KindAttr, kind, ContainerAttr, container}
+}
+
 // IsReaddressed reports whether the configured address of a connected remote or guest node has changed.
 // The connection must then be restarted, and the new address may belong to another machine.
 func (c *Cluster) IsReaddressed(n *Node) bool {

@@ -21,7 +21,7 @@ import (
 const InUseAttr = "remote-in-use"
 
 // IsMarkedInUse reports whether the node with the given ID has [InUseAttr] in a CIB. The value does not matter.
-func IsMarkedInUse(root *etree.Element, id string) bool { return inUseMark(root, id) != nil }
+func IsMarkedInUse(root *etree.Element, id string) bool { return InUseMark(root, id) != nil }
 
 // InUseValue returns the value of [InUseAttr] for a [ConnectionAddress], which is "" if it is unknown. The value is a
 // digest, so that it does not change if an administrator replaces the address throughout a saved configuration.
@@ -34,10 +34,11 @@ func InUseValue(address string) string {
 
 // RecordedInUseValue returns the value of [InUseAttr] for the node with the given ID, or "" if it has none.
 func RecordedInUseValue(root *etree.Element, id string) string {
-	return document.Get(inUseMark(root, id), "value")
+	return document.Get(InUseMark(root, id), "value")
 }
 
-func inUseMark(root *etree.Element, id string) *etree.Element {
+// InUseMark returns the nvpair of [InUseAttr] for the node with the given ID, or nil.
+func InUseMark(root *etree.Element, id string) *etree.Element {
 	entry := document.ChildWith(document.At(root, "configuration", "nodes"), "node", "id", id)
 	for set := range document.Children(entry, "instance_attributes") {
 		if mark := document.ChildWith(set, "nvpair", "name", InUseAttr); mark != nil {

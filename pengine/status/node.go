@@ -181,11 +181,15 @@ func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 
 // CanFence reports whether the cluster can fence the node. If n is nil, it reports whether fencing
 // is possible in general.
-func (c *Cluster) CanFence(n *Node) bool {
+func (c *Cluster) CanFence(n *Node) bool { return c.canFence(n, 0) }
+
+func (c *Cluster) canFence(n *Node, depth int) bool {
 	switch {
+	case depth > len(c.Nodes): // The status section shows a container inside its own guest.
+		return false
 	case n.IsGuest():
 		for _, h := range n.Connection.Launcher.ActiveOn {
-			if !h.Online && !c.CanFence(h) {
+			if !h.Online && !c.canFence(h, depth+1) {
 				return false
 			}
 		}
