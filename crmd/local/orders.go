@@ -23,6 +23,7 @@ import (
 func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	l.noteMigrationOrder(m)
 	l.noteConnectOrder(&m.Action)
+	l.recordMachineForOlderHolder(from, m)
 	if m.To != l.Cfg.Self {
 		return
 	}

@@ -27,14 +27,12 @@ import (
 // writeRemoteState writes the state of a remote node to the CIB. Afterwards it records the remote
 // connection resource as running.
 func (l *Node) writeRemoteState(r *remote) {
-	kind := "container"
 	if !r.guest {
-		kind = "remote"
 		l.ensureNodeEntry(r)
 	}
 	whole := true
-	state := view.RemoteState(r.name, "in_ccm", "true", "absent", "false", status.AddressAttr, r.address,
-		status.KindAttr, kind, status.ContainerAttr, r.container, status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))
+	state := view.RemoteState(r.name, append(status.MachineAttrs(r.address, r.container),
+		"in_ccm", "true", "absent", "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
 	l.addLostAttrs(r, state)
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {

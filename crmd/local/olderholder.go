@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// machineRecordsSince is the first protocol version in which the holder of a connection records the remote machine.
+const machineRecordsSince = 3
+
+// recordMachineForOlderHolder updates the records of an idle remote or guest node's machine when a node of an older
+// release is told to connect to it. That node would leave the records of the former machine in place, and the scheduler
+// could then fence a guest through the wrong container.
+//
+// Every upgraded controller does this, because the DC may run an older release too. Each write requires the former
+// value, so that a delayed write changes nothing.
+func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invoke) {
+	a, holder := &m.Action, l.Peers.ByUUID(fmt.Sprint(m.To))
+	if !a.OfConnection() || a.Operation != "start" || from != l.DC || holder == nil {
+		return
+	}
+	name := a.Primitive.ID
+	if version := l.Speakers.NewestOf(holder.Member); version == 0 || version >= machineRecordsSince || l.Runs(name) {
+		return
+	}
+	params, state := history.Operation(a, m.Key).Params, l.NodeState(name)
+	address, container := status.ConnectionAddress(name, params), params["CRM_meta_container"]
+	oldAddress, oldContainer := document.Get(state, status.AddressAttr), document.Get(state, status.ContainerAttr)
+	if oldAddress != "" && (oldAddress != address || oldContainer != container) {
+		l.ownWrite(cib.Request{
+			Op: cib.OpModify,
+			XPath: fmt.Sprintf("/cib/status/node_state[@id='%s' and @%s='%s' and @%s='%s']",
+				name, status.AddressAttr, oldAddress, status.ContainerAttr, oldContainer),
+			Data: document.Compact(view.RemoteState(name, status.MachineAttrs(address, container)...)),
+		}, nil)
+	}
+	mark := status.InUseMark(l.Root, name)
+	if old := document.Get(mark, "value"); old != "" && old != status.InUseValue(address) {
+		l.ownWrite(cib.Request{
+			Op: cib.OpModify,
+			XPath: fmt.Sprintf("/cib/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s' and @value='%s']",
+				name, status.InUseAttr, old),
+			Data: document.Compact(document.New("nvpair", "id", document.ID(mark), "value", status.InUseValue(address))),
+		}, nil)
+	}
+}

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// In these tests, the upgraded node1 connects node4 first and records its address, kind and container. Then node2
+// takes over the connection. If node2 runs the older release, it does not update those records.
+
+const (
+	prefersNode4      = " | primitive a AGENT | location l a 100: node4;"
+	remoteOnNode1     = "load REMOTE | location c node4 100: node1" + prefersNode4
+	readdressOnNode2  = "load location c node4 100: node2; new 5; crm_resource -r node4 -p server -v 127.0.0.15; runs a-node5;"
+	explicitOnNode2   = "load primitive vm2 AGENT | location c2 vm2 100: node2 | REMOTE meta container=vm2 target-role=Started;"
+	guestOfNode4Agent = " AGENT meta remote-node=node4 remote-addr=127.0.0.14"
+)
+
+func inLayouts(t *testing.T, steps string, layouts ...string) {
+	t.Parallel()
+	for _, layout := range layouts {
+		t.Run(layout, func(t *testing.T) { runMixedSteps(t, layout, steps) })
+	}
+}
+
+func TestOlderHolderReturnsToFormerAddress(t *testing.T) {
+	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm_resource -r node4 -p server -v 127.0.0.14; runs a-node4", "nono", "nnnn")
+}
+
+func TestOlderHolderChangesAddressBeforeColdStart(t *testing.T) {
+	inLayouts(t, remoteOnNode1+readdressOnNode2+"crm resource stop node4; stop 3 &; stop 2 &; "+
+		"crm resource start node4 &; stop 1 &; new 1 &; new 2 &; new 3; runs a-node5; never FENCE", "nono", "nnnn")
+}
+
+func TestOlderHolderConnectsReplacedContainer(t *testing.T) {
+	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
+		"crm resource stop vm;"+explicitOnNode2+"crm_mon -1r &; runs a-node4", "nono", "nnnn")
+}
+
+func TestOlderHolderConnectsRemoteNodeAsGuest(t *testing.T) {
+	inLayouts(t, remoteOnNode1+"crm resource stop node4; crm configure delete c;"+explicitOnNode2+
+		"runs a-node4; crm resource stop vm2; runs a-node2", "nono", "nnnn")
+}
+
+func TestOlderHolderRefreshesReplacedContainer(t *testing.T) {
+	inLayouts(t, "load primitive vm"+guestOfNode4Agent+" | location c vm 100: node1"+prefersNode4+
+		"crm resource stop vm; crm_resource -r vm --meta -d remote-node; load primitive vm2"+guestOfNode4Agent+
+		" | location c2 vm2 100: node2; runs a-node4; crm_resource --refresh -N node2; pause 4", "nono", "nnnn")
+}
+
+// The former container keeps running as an ordinary resource. Its failure says nothing about the guest in vm2.
+func TestOlderHolderOutlastsFormerContainer(t *testing.T) {
+	inLayouts(t, "load primitive vm AGENT meta migration-threshold=1 | REMOTE meta container=vm | location c vm 100: node1"+
+		prefersNode4+"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+
+		"load location c4 vm -inf: node4;"+explicitOnNode2+
+		"runs a-node4; crash vm-node2 &; pause 4 &", "nono", "nnnn")
+}
+
+// The preview of this change moves the former container into the guest. The shell must not crash.
+func TestPreviewMovesFormerContainerIntoGuest(t *testing.T) {
+	inLayouts(t, "load primitive vm AGENT | REMOTE meta container=vm | location c vm 100: node1"+prefersNode4+
+		"crm resource stop node4; load location c vm -inf: node1 | location c3 vm -inf: node3;"+explicitOnNode2+
+		"runs a-node4", "nnnn")
+}
