@@ -80,8 +80,8 @@ func targetOf(level *etree.Element) target {
 // comma-separated devices belong to the same level.
 func readTopology(r *reader) (*etree.Element, error) {
 	e := document.New("fencing-topology")
-	var at []string // the attributes of the target
-	index := 0
+	var at []string                        // the attributes of the target
+	target, levels := "", map[string]int{} // A target that is named again continues with its next level.
 	level := func(attrs []string, index int, devices string) {
 		document.Add(e, "fencing-level", append(append([]string{}, attrs...), "index", itoa(index), "devices", devices)...)
 	}
@@ -100,11 +100,11 @@ func readTopology(r *reader) (*etree.Element, error) {
 	for r.more() {
 		w := r.take()
 		if !isTarget(w) {
-			index++
-			level(at, index, w)
+			levels[target]++
+			level(at, levels[target], w)
 			continue
 		}
-		index = 0
+		target = w
 		if p, ok := strings.CutPrefix(w, "pattern:"); ok {
 			at = []string{"target-pattern", p}
 		} else if a, ok := strings.CutPrefix(w, "attr:"); ok {

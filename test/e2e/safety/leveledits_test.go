@@ -74,7 +74,8 @@ func TestLevelEditWithoutNodesIsNotDropped(t *testing.T) {
 
 // Two elements with the same index form one level, which a dump must preserve.
 func TestLevelEditByDumpKeepsSharedIndex(t *testing.T) {
-	c := outletCluster(t, sharedStrips+"fencing_topology node3: a node3: b")
+	c := outletCluster(t, sharedStrips+"fencing_topology node3: a")
+	c.addFirstLevel("supply-b", "node3", "b")
 	c.loadConfig(1, c.run(1, "crm configure show"))
 	c.checkFencingCutsBothSupplies()
 }
@@ -154,4 +155,10 @@ func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
 			c.checkFencingCutsBothSupplies()
 		})
 	}
+}
+
+// addFirstLevel adds a fencing-level element with index 1, even if the target has one already.
+func (c *cluster) addFirstLevel(id, target, device string) {
+	c.write("level.xml", 0o644, `<fencing-level id="`+id+`" target="`+target+`" index="1" devices="`+device+`"/>`)
+	c.run(1, "cibadmin --create --scope fencing-topology --xml-file "+c.path("level.xml"))
 }

@@ -102,14 +102,14 @@ func TestAddressIsUsedAfterFencing(t *testing.T) {
 // An unconfirmed commit deletes one element of a level. Its rollback must keep another element that was added since.
 func TestLevelElementSurvivesRollback(t *testing.T) {
 	t.Parallel()
-	for title, levels := range map[string]string{"control": "node3: a node2: c", "shared index": "node3: a node3: c"} {
+	for title, target := range map[string]string{"control": "node2", "shared index": "node3"} {
 		t.Run(title, func(t *testing.T) {
-			c := outletCluster(t, sharedStrips+"primitive c stonith:fence_outlets params unit=c pcmk_host_map=node3:3\nfencing_topology "+levels)
+			c := outletCluster(t, sharedStrips+"primitive c stonith:fence_outlets params unit=c pcmk_host_map=node3:3\nfencing_topology node3: a")
+			c.addFirstLevel("supply-c", target, "c")
 			c.write("levels.crm", 0o644, "fencing_topology node3: a\n")
 			c.write("script.crm", 0o644, "configure\nload update "+c.path("levels.crm")+"\ncommit --confirm 5s\n")
-			c.write("level.xml", 0o644, `<fencing-level id="supply-b" target="node3" index="1" devices="b"/>`)
 			c.run(1, "crm -f "+c.path("script.crm"))
-			c.run(2, "cibadmin --create --scope fencing-topology --xml-file "+c.path("level.xml"))
+			c.addFirstLevel("supply-b", "node3", "b")
 			c.pause(8 * time.Second)
 			c.checkFencingCutsBothSupplies()
 		})
