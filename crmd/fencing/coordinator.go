@@ -450,7 +450,7 @@ func (c *Coordinator) finish(m callContext, o *op, why string) {
 		e := failure(req, why, m.wall)
 		e.Delegate, e.Joined, e.BootID = o.node, i > 0, c.bootID(m, o)
 		if why == "" {
-			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.hasEscaped(m, o)
+			e.State, e.Device, e.Back = StateSuccess, o.levels[0].decisiveDevice(), c.hasEscaped(m, o)
 		} else {
 			e.Cause = string(o.cause)
 		}
