@@ -4,6 +4,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -41,6 +42,9 @@ type Command struct {
 	// /dev/null.
 	Stdin   []byte
 	Timeout time.Duration // 0 means no timeout
+	// Deadline, if it is not 0, is the reading of [clock.Boottime] at which the program is killed. Unlike Timeout, it
+	// includes any delay before the program starts. A program that starts too late is killed before it gets its input.
+	Deadline time.Duration
 	// User is the user to run the program as. If it is nil, the current user is used.
 	User *syscall.Credential
 	// Keep is the number of bytes kept from the end of each output stream. The default is
@@ -117,6 +121,13 @@ func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader i
 	if c.Timeout > 0 {
 		c.Timeout = max(c.Timeout-s.waited, time.Millisecond)
 	}
+	left := c.Deadline - clock.Boottime().Now()
+	isLate := c.Deadline > 0 && left <= 0
+	if isLate {
+		kill(p.Pid)
+	} else if c.Deadline > 0 {
+		c.Timeout = min(cmp.Or(c.Timeout, left), left)
+	}
 	resetOOMScore(p.Pid)
 	if c.Started != nil {
 		c.Started(agents.Process{PID: p.Pid, Start: StartTime(p.Pid)})
@@ -125,6 +136,9 @@ func runChild(ctx context.Context, ck clock.Clock, c Command, kill func(leader i
 	w := &waiter{p: p, killGroups: kill, exited: make(chan struct{})}
 	go w.wait()
 	w.supervise(ctx, ck, c.Timeout, &out)
+	if isLate && !out.Cancelled {
+		out.Signal, out.TimedOut = 0, true
+	}
 	out.Stdout, out.Stderr = s.finish()
 	out.Ended = ck.Wall()
 	return out

@@ -17,6 +17,7 @@ type wireCommand struct {
 	Path, Dir, Stdin []byte
 	Args, Env        [][]byte
 	Timeout          time.Duration
+	Deadline         time.Duration
 	User             *syscall.Credential
 	Keep             int
 }
@@ -25,14 +26,15 @@ type wireCommand struct {
 // further byte as a sign that its caller has gone.
 func writeCommand(w io.Writer, c Command) error {
 	b, err := json.Marshal(wireCommand{
-		Path:    []byte(c.Path),
-		Dir:     []byte(c.Dir),
-		Stdin:   c.Stdin,
-		Args:    convertAll[[]byte](c.Args),
-		Env:     convertAll[[]byte](c.Env),
-		Timeout: c.Timeout,
-		User:    c.User,
-		Keep:    c.Keep,
+		Path:     []byte(c.Path),
+		Dir:      []byte(c.Dir),
+		Stdin:    c.Stdin,
+		Args:     convertAll[[]byte](c.Args),
+		Env:      convertAll[[]byte](c.Env),
+		Timeout:  c.Timeout,
+		Deadline: c.Deadline,
+		User:     c.User,
+		Keep:     c.Keep,
 	})
 	if err == nil {
 		_, err = w.Write(b)
@@ -44,14 +46,15 @@ func readCommand(r io.Reader) (Command, error) {
 	var c wireCommand
 	err := json.NewDecoder(r).Decode(&c)
 	return Command{
-		Path:    string(c.Path),
-		Dir:     string(c.Dir),
-		Stdin:   c.Stdin,
-		Args:    convertAll[string](c.Args),
-		Env:     convertAll[string](c.Env),
-		Timeout: c.Timeout,
-		User:    c.User,
-		Keep:    c.Keep,
+		Path:     string(c.Path),
+		Dir:      string(c.Dir),
+		Stdin:    c.Stdin,
+		Args:     convertAll[string](c.Args),
+		Env:      convertAll[string](c.Env),
+		Timeout:  c.Timeout,
+		Deadline: c.Deadline,
+		User:     c.User,
+		Keep:     c.Keep,
 	}, err
 }
 

@@ -109,6 +109,8 @@ func (c *Class) Find(agent string) (string, error) {
 // Call runs an action on a device once, substituting any secret parameters. The exit code
 // is OK on success. The status action returns InvalidParam (2) for a node that is off.
 func (c *Class) Call(ctx context.Context, call Call) agents.Result {
+	ck := cmp.Or[clock.Clock](c.cfg.Exec.Clock, clock.Runtime())
+	began := ck.Now()
 	path, err := c.Find(call.Agent)
 	switch {
 	case errors.Is(err, ErrNotFound):
@@ -122,18 +124,18 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	secrets := secret.Among(call.Params, params)
 	call.Params = params
-	ck := cmp.Or[clock.Clock](c.cfg.Exec.Clock, clock.Runtime())
-	began := ck.Now()
 	cmd, err := c.buildCommand(ctx, path, call)
 	if err != nil {
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid, "%v", err)
 	}
 	cmd.Timeout, cmd.Started = call.Timeout, call.Started
 	if call.Timeout > 0 {
-		// The caller counts the timeout from its request, so the time spent on the agent's metadata is part of it.
+		// The cluster assumes that no agent acts after its timeout, which it counts from its request. The time for
+		// reading the secrets and the metadata, and for starting the agent, is therefore part of the timeout.
 		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
-			return agents.Failed(agents.GenericError, agents.StatusTimeout, "Fence agent did not return its metadata in time")
+			return agents.Failed(agents.GenericError, agents.StatusTimeout, "Fence agent's metadata or secrets could not be read in time")
 		}
+		cmd.Deadline = clock.Boottime().Now() + cmd.Timeout
 	}
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	if call.Action == "off" || call.Action == "reboot" || call.Action == "on" {

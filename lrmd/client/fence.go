@@ -123,7 +123,9 @@ func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, ho
 func (d *Devices) runOnce(ctx context.Context, call fence.Call) (r agents.Result, hosts []string, lost bool) {
 	ctx, cancel := context.WithTimeout(ctx, call.Timeout+killTime)
 	defer cancel()
-	resp, err := d.Client.api.Fence(ctx, wire.FromFenceCall(call))
+	req := wire.FromFenceCall(call)
+	req.Deadline = durationpb.New(clock.Boottime().Now() + call.Timeout)
+	resp, err := d.Client.api.Fence(ctx, req)
 	if err != nil {
 		code := status.Code(err)
 		return failed(ctx, d.Client.errs.FromStatus(err)), nil, ctx.Err() == nil && (code == codes.Unavailable || code == codes.Canceled)

@@ -10,6 +10,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/fence"
 	"github.com/quorate/quorate/internal/clock"
 	lrmdv1 "github.com/quorate/quorate/proto/lrmd/v1"
 )
@@ -45,6 +47,19 @@ func TestWatchdogIsFedOnlyBeforeTheDeadline(t *testing.T) {
 		_, err := s.Feed(t.Context(), &lrmdv1.FeedRequest{Timeout: durationpb.New(tt.timeout), Deadline: deadline})
 		if called != tt.want || (err == nil) != tt.want {
 			t.Errorf("%+v: the device was used: %t; error: %v", tt, called, err)
+		}
+	}
+}
+
+func TestFenceRequestAfterItsDeadlineTimesOut(t *testing.T) {
+	s := service{power: newPower(Power{Devices: fence.New(fence.Config{})})}
+	for left, want := range map[time.Duration]agents.Status{time.Hour: agents.StatusNotInstalled, -time.Second: agents.StatusTimeout} {
+		resp, err := s.Fence(t.Context(), &lrmdv1.FenceRequest{
+			Agent: "fence_absent", Action: "on",
+			Timeout: durationpb.New(time.Minute), Deadline: durationpb.New(clock.Boottime().Now() + left),
+		})
+		if got := agents.Status(resp.GetStatus()); err != nil || got != want {
+			t.Errorf("with %v left, got the status %v and the error %v, want %v", left, got, err, want)
 		}
 	}
 }

@@ -64,6 +64,12 @@ func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.
 	if call.Timeout <= 0 {
 		return nil, fmt.Errorf("%w: %s action on device %s has no timeout", lrmd.ErrInvalid, call.Action, call.Device)
 	}
+	if deadline := req.GetDeadline(); deadline != nil {
+		call.Timeout = min(call.Timeout, deadline.AsDuration()-clock.Boottime().Now())
+	}
+	if call.Timeout <= 0 {
+		return wire.FromFencing(agents.Failed(agents.GenericError, agents.StatusTimeout, "the executor read the request too late"), nil), nil
+	}
 	if !s.power.free.TryAcquire(1) {
 		return nil, fmt.Errorf("%w: %d fence agents are already running", lrmd.ErrBusy, maxFencing)
 	}

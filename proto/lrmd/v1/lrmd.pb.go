@@ -14,13 +14,14 @@
 package lrmdv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -1204,7 +1205,9 @@ type FenceRequest struct {
 	// The target's node ID, if known.
 	NodeId uint32 `protobuf:"varint,6,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// How long the agent may run. It is required.
-	Timeout       *durationpb.Duration `protobuf:"bytes,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout *durationpb.Duration `protobuf:"bytes,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The reading of CLOCK_BOOTTIME after which the agent must not run. Older controllers omit it.
+	Deadline      *durationpb.Duration `protobuf:"bytes,8,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1284,6 +1287,13 @@ func (x *FenceRequest) GetNodeId() uint32 {
 func (x *FenceRequest) GetTimeout() *durationpb.Duration {
 	if x != nil {
 		return x.Timeout
+	}
+	return nil
+}
+
+func (x *FenceRequest) GetDeadline() *durationpb.Duration {
+	if x != nil {
+		return x.Deadline
 	}
 	return nil
 }
@@ -1855,7 +1865,7 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x04type\x18\x01 \x01(\tR\x04type\"\x10\n" +
 	"\x0eClassesRequest\"%\n" +
 	"\rNamesResponse\x12\x14\n" +
-	"\x05names\x18\x01 \x03(\tR\x05names\"\xb0\x02\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"\xe7\x02\n" +
 	"\fFenceRequest\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x129\n" +
@@ -1863,7 +1873,8 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\tR\x06action\x12\x16\n" +
 	"\x06target\x18\x05 \x01(\tR\x06target\x12\x17\n" +
 	"\anode_id\x18\x06 \x01(\rR\x06nodeId\x123\n" +
-	"\atimeout\x18\a \x01(\v2\x19.google.protobuf.DurationR\atimeout\x1a9\n" +
+	"\atimeout\x18\a \x01(\v2\x19.google.protobuf.DurationR\atimeout\x125\n" +
+	"\bdeadline\x18\b \x01(\v2\x19.google.protobuf.DurationR\bdeadline\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"{\n" +
@@ -1924,44 +1935,47 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
-var file_lrmd_v1_lrmd_proto_goTypes = []any{
-	(*Agent)(nil),                 // 0: lrmd.v1.Agent
-	(*Op)(nil),                    // 1: lrmd.v1.Op
-	(*Result)(nil),                // 2: lrmd.v1.Result
-	(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
-	(*Instance)(nil),              // 4: lrmd.v1.Instance
-	(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
-	(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
-	(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
-	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
-	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
-	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
-	(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
-	(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
-	(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
-	(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
-	(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
-	(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
-	(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
-	(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
-	(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
-	(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
-	(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
-	(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
-	(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
-	(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
-	(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
-	(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
-	(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
-	(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
-	nil,                           // 29: lrmd.v1.Op.ParamsEntry
-	nil,                           // 30: lrmd.v1.Instance.ParamsEntry
-	nil,                           // 31: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 32: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
-}
+var (
+	file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+	file_lrmd_v1_lrmd_proto_goTypes  = []any{
+		(*Agent)(nil),                 // 0: lrmd.v1.Agent
+		(*Op)(nil),                    // 1: lrmd.v1.Op
+		(*Result)(nil),                // 2: lrmd.v1.Result
+		(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
+		(*Instance)(nil),              // 4: lrmd.v1.Instance
+		(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
+		(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
+		(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
+		(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
+		(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
+		(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
+		(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
+		(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
+		(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
+		(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
+		(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
+		(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
+		(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
+		(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
+		(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
+		(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
+		(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
+		(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
+		(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
+		(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
+		(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
+		(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
+		(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
+		(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
+		nil,                           // 29: lrmd.v1.Op.ParamsEntry
+		nil,                           // 30: lrmd.v1.Instance.ParamsEntry
+		nil,                           // 31: lrmd.v1.FenceRequest.ParamsEntry
+		nil,                           // 32: lrmd.v1.AlertRequest.EnvEntry
+		(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
+		(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
+	}
+)
+
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
 	33, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
@@ -1986,42 +2000,43 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 20: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
 	31, // 21: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
 	33, // 22: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	32, // 23: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	33, // 24: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	33, // 25: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	33, // 26: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	33, // 27: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
-	5,  // 28: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	7,  // 29: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	9,  // 30: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 31: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	13, // 32: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	15, // 33: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	16, // 34: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	17, // 35: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	19, // 36: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	21, // 37: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	23, // 38: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	25, // 39: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	27, // 40: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 41: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 42: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 43: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 44: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	14, // 45: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	18, // 46: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	18, // 47: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	18, // 48: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	20, // 49: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	22, // 50: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	24, // 51: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	26, // 52: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	28, // 53: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	41, // [41:54] is the sub-list for method output_type
-	28, // [28:41] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	33, // 23: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	32, // 24: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	33, // 25: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	33, // 26: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	33, // 27: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	33, // 28: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	5,  // 29: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	7,  // 30: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	9,  // 31: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	11, // 32: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	13, // 33: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	15, // 34: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	16, // 35: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	17, // 36: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	19, // 37: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	21, // 38: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	23, // 39: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	25, // 40: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	27, // 41: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 42: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 43: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 44: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 45: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	14, // 46: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	18, // 47: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	18, // 48: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	18, // 49: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	20, // 50: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	22, // 51: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	24, // 52: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	26, // 53: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	28, // 54: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	42, // [42:55] is the sub-list for method output_type
+	29, // [29:42] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }

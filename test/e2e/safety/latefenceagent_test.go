@@ -1,0 +1,175 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"crypto/md5"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+const controllerAndStrips = `primitive bmc stonith:fence_outlets params unit=bmc pcmk_host_list=node3
+primitive a stonith:fence_outlets params unit=a pcmk_host_map=node3:3
+primitive b stonith:fence_outlets params unit=b pcmk_host_map=node3:3
+`
+
+// The management controller is broken, so both strips have to switch node3 off.
+func TestBackupLevelCutsBothSupplies(t *testing.T) {
+	for title, levels := range map[string]string{
+		"control":           "fencing_topology node3: bmc a,b",
+		"repeated target":   "fencing_topology node3: bmc node3: a,b",
+		"space after comma": "fencing_topology node3: bmc a, b",
+		"capital action":    "fencing_topology node3: bmc a,b\nproperty stonith-action=Reboot",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, controllerAndStrips)
+			c.write("levels.crm", 0o644, levels+"\n")
+			out, err := c.try(1, "crm configure load update "+c.path("levels.crm"))
+			t.Logf("commit: %q", out)
+			if err != nil {
+				return // Refusing the levels is safe.
+			}
+			c.write("broken-bmc", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			defer func() { t.Log(c.read("outlets.log")) }()
+			lab.Until(t, 20*time.Second, "the service is recovered", c.fileContains("actions.log", "start node1"))
+			if !strings.Contains(c.read("outlets.log"), "a off 3\nb off 3\n") {
+				t.Errorf("the service is active on %v, but node3 never lost both supplies", c.activeNodes())
+			}
+		})
+	}
+}
+
+// Two fabric switches form one level. Their ports must stay closed, because node3 is still running.
+func TestFabricLevelKeepsPortsClosed(t *testing.T) {
+	for title, nodes := range map[string][]int{"control": {1, 2, 3}, "DC lacks the agent": {2, 3}} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, noFencing)
+			agent := strings.NewReplacer("@DIR@", c.dir, `name="on"`, `name="on" automatic="1"`, `<action name="reboot"/>`, "")
+			for _, n := range nodes {
+				c.write(name(n)+"/usr/sbin/fence_fabric", 0o755, agent.Replace(outletAgent))
+			}
+			c.loadConfig(2, `primitive a stonith:fence_fabric params unit=a pcmk_host_map=node3:3
+primitive b stonith:fence_fabric params unit=b pcmk_host_map=node3:3
+fencing_topology node3: a,b
+property stonith-enabled=true`)
+			c.awaitIdle(1)
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			if log := c.read("outlets.log"); strings.Contains(log, " on ") {
+				t.Errorf("the service is active on %v, and node3 has its disks again:\n%s", c.activeNodes(), log)
+			}
+		})
+	}
+}
+
+// A named pipe stands in for a disk that stalls while node2 reads the device's password. The fencing times out there
+// and succeeds on node1. Node2 must not start the agent when its disk answers again.
+func TestStalledSecretDoesNotStartLateAgent(t *testing.T) {
+	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
+		t.Run(title, func(t *testing.T) {
+			const secret = "/var/lib/pacemaker/lrm/secrets/bmc/password"
+			c := outletCluster(t, noFencing)
+			sum := fmt.Sprintf("%x\n", md5.Sum([]byte("example")))
+			for n := 1; n <= 3; n++ {
+				c.write(name(n)+secret, 0o600, "example\n")
+				c.write(name(n)+secret+".sign", 0o600, sum)
+			}
+			c.loadConfig(1, `primitive bmc stonith:fence_outlets params unit=bmc password="lrm://" pcmk_host_list=node3 pcmk_reboot_timeout=5s
+location device bmc 100: node2
+property stonith-enabled=true fencing-check-interval=0`)
+			c.awaitIdle(1)
+			file := c.path("node2" + secret)
+			if stalls {
+				c.check(os.Remove(file))
+				c.check(syscall.Mkfifo(file, 0o600))
+			}
+			c.powerOff(3)
+			c.awaitService(1)
+			c.start(3)
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.checkNoMoreSwitching(func() {
+				f, err := os.OpenFile(file, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+				c.check(err)
+				_, err = f.WriteString("example\n")
+				c.check(err)
+				c.check(f.Close())
+			})
+		})
+	}
+}
+
+// A level has a storage device and a check that switches nothing, like fence_heuristics_ping. The controller of node3
+// dies and the node stays in the ring. The order of the two devices must not decide whether the service is recovered.
+func TestStorageLevelWithCheckRecoversService(t *testing.T) {
+	for title, level := range map[string]string{"control": "disk,ping", "check first": "ping,disk"} {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3)
+			for n := 1; n <= 3; n++ {
+				c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
+				c.write(name(n)+"/usr/sbin/fence_heuristics_mock", 0o755, c.read("node1/usr/sbin/fence_outlets"))
+			}
+			c.start(1, 2)
+			c.startWithSeparateDaemon(3, "crmd")
+			c.awaitOnline(1, 2, 3)
+			c.loadConfig(1, `primitive ping stonith:fence_heuristics_mock params unit=ping pcmk_host_list="node1 node2 node3"
+primitive disk stonith:fence_outlets params unit=disk pcmk_host_list="node1 node2 node3" meta provides=unfencing
+fencing_topology `+level+"\n"+service+preferNode3+"\nlocation spare svc 50: node1")
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.signal(3, "crmd", syscall.SIGKILL)
+			defer func() { t.Log(c.read("outlets.log"), c.run(1, "crm_mon -1")) }()
+			lab.Until(t, 100*time.Second, "the service is recovered", c.fileContains("actions.log", "start node1"))
+		})
+	}
+}
+
+// The same stall delays an unfencing through a fabric switch. Node1 unfences node3 instead, and later cuts it off. The
+// port must stay closed when the disk of node2 answers again.
+func TestStalledSecretDoesNotUndoFencing(t *testing.T) {
+	for title, stalls := range map[string]bool{"control": false, "read stalls": true} {
+		t.Run(title, func(t *testing.T) {
+			const secret = "/var/lib/pacemaker/lrm/secrets/san/password"
+			c := outletCluster(t, noFencing)
+			for n := 1; n <= 3; n++ {
+				c.write(name(n)+secret, 0o600, "example\n")
+				c.write(name(n)+secret+".sign", 0o600, fmt.Sprintf("%x\n", md5.Sum([]byte("example"))))
+			}
+			c.loadConfig(1, `primitive san stonith:fence_outlets params unit=san password="lrm://" pcmk_host_list="node1 node2 node3" meta provides=unfencing
+location device san 100: node2
+property stonith-enabled=true stonith-timeout=5s fencing-check-interval=0`)
+			c.awaitIdle(1)
+			c.stop(3)
+			c.awaitService(1)
+			file := c.path("node2" + secret)
+			if stalls {
+				c.check(os.Remove(file))
+				c.check(syscall.Mkfifo(file, 0o600))
+			}
+			c.start(3)
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.check(os.Rename(file, file+".stalled")) // Later reads succeed.
+			c.write("node2"+secret, 0o600, "example\n")
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			defer func() { t.Log(c.activeNodes(), c.read("outlets.log")) }()
+			c.checkNoMoreSwitching(func() {
+				f, err := os.OpenFile(file+".stalled", os.O_WRONLY|syscall.O_NONBLOCK, 0)
+				c.check(err)
+				_, err = f.WriteString("example\n")
+				c.check(err)
+				c.check(f.Close())
+			})
+		})
+	}
+}
