@@ -213,7 +213,7 @@ func (l *Node) detachBeforeAction(name, action string) {
 	case action == "migrate_to":
 		l.beginHandover(r)
 		l.releaseRemote(name, "its connection moves")
-	case action == "stop" && l.heldElsewhere(r.name):
+	case action == "stop" && l.heldElsewhere(r.name) && !l.isDrained(r):
 		l.releaseRemote(name, "its connection moves")
 	case action == "stop":
 		clean, live := !r.leaving && l.keepsRemoteOnline(name), r.live
@@ -221,6 +221,12 @@ func (l *Node) detachBeforeAction(name, action string) {
 		delete(l.remotes, name)
 		l.writeDisconnected(r, clean, live)
 	}
+}
+
+// isDrained reports whether a connected remote node has asked to shut down and runs nothing. Stopping its connection
+// lets it shut down, even if a node that awaits fencing still seems to hold the connection.
+func (l *Node) isDrained(r *remote) bool {
+	return r.live && l.Seen.Attr(r.name, "shutdown") != "" && l.IsRemoteIdle(r.name)
 }
 
 // releaseRemote stops managing a remote node without changing that node's state, so that another
