@@ -39,22 +39,27 @@ func New(cfg Config) *Table {
 	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts of a relocated node.
 		scripts = unitScripts{Scripts: scripts, units: units}
 	}
+	ocfDirs, heartbeatDir := ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), paths.Abs("/etc/ha.d/resource.d")
+	initScripts := newAgentFiles(cfg.Clock, paths.Abs("/etc/init.d"))
 	programs := ocf.New(ocf.Config{
-		Dirs: ocf.Dirs(paths.Root, cfg.getenv("OCF_RA_PATH")), Root: paths.OCFRoot(), Env: base,
+		Dirs: ocfDirs, Root: paths.OCFRoot(), Env: base,
 		Dir: filepath.Join(paths.PacemakerDir(), "cores"), Secrets: secrets(paths), Exec: run,
 	})
 	return Of(
 		Row{"ocf", ocfClass{
 			Class: programs, bundleMounts: installedProgramMounts, bundleKey: paths.Abs("/etc/pacemaker/authkey"),
+			files: newAgentFiles(cfg.Clock, ocfDirs...),
 			connections: remoteAgent{
 				guests: new(awaitedGuests),
 				dialer: link.Dialer{Files: link.FilesOf(paths, cfg.getenv)}, dir: filepath.Join(paths.RunDir(), "lrmd", "remote"),
 			},
 		}},
-		Row{"lsb", scripts},
-		Row{"service", service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service"))},
+		Row{"lsb", scriptClass{scripts, initScripts}},
+		Row{"service", scriptClass{service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service")), initScripts}},
 		Row{"systemd", units},
-		Row{"heartbeat", heartbeat.New(heartbeat.Config{Dir: paths.Abs("/etc/ha.d/resource.d"), Env: base, Exec: run})},
+		Row{"heartbeat", scriptClass{
+			heartbeat.New(heartbeat.Config{Dir: heartbeatDir, Env: base, Exec: run}), newAgentFiles(cfg.Clock, heartbeatDir),
+		}},
 		Row{"stonith", Fence(cfg)},
 	)
 }

@@ -25,6 +25,7 @@ var connectionMetadata string
 // ocfClass extends the OCF class with support for remote and guest nodes.
 type ocfClass struct {
 	*ocf.Class
+	files       *agentFiles
 	connections remoteAgent
 	bundleKey   string // key file that is mounted into bundle containers
 	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
@@ -49,7 +50,7 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 			}
 		}
 	}
-	res := c.Class.Run(ctx, req)
+	res := scriptClass{c.Class, c.files}.Run(ctx, req)
 	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
 		c.connections.guests.onGuestStopped(req.Instance)
 	}

@@ -1,0 +1,135 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classes
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/internal/clock"
+)
+
+// An agent or its interpreter can be on the application's volume. If that volume hangs, so do the lookup of the agent
+// and the start of its process, and neither can be interrupted. An operation therefore reads those files first, in a
+// goroutine that it can abandon.
+
+// maxHungReads limits the abandoned reads of one agent, because each occupies a thread.
+const maxHungReads = 8
+
+// An agentFiles checks that the agents in some directories can be read. It is safe for concurrent use.
+type agentFiles struct {
+	dirs  []string
+	clock clock.Clock
+	read  func(path string) (found bool)
+
+	mu   sync.Mutex
+	hung map[string]int // guarded by mu; the number of abandoned reads of each agent
+}
+
+func newAgentFiles(ck clock.Clock, dirs ...string) *agentFiles {
+	if ck == nil {
+		ck = clock.Runtime()
+	}
+	return &agentFiles{dirs: dirs, clock: ck, read: readProgram, hung: map[string]int{}}
+}
+
+// await returns nil as soon as the file system has answered for the requested agent, even if the agent is missing. If
+// the request times out or is canceled first, await returns the request's result.
+func (f *agentFiles) await(ctx context.Context, req agents.Request) *agents.Result {
+	name := filepath.Join(req.Provider, req.Type)
+	if req.Timeout <= 0 || !filepath.IsLocal(name) {
+		return nil
+	}
+	failure := agents.Failed(agents.GenericError, agents.StatusTimeout,
+		"cannot read the agent %s or its interpreter in time; check for a hung file system", name)
+	if f.addHung(name, 0) >= maxHungReads {
+		return &failure
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for _, dir := range f.dirs {
+			if f.read(filepath.Join(dir, name)) {
+				return
+			}
+		}
+	}()
+	timer := f.clock.NewTimer(req.Timeout)
+	defer timer.Stop()
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		// A canceled read does not count as hung, because many monitors can be canceled at once.
+		return &agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
+	case <-timer.C():
+	}
+	f.addHung(name, 1)
+	go func() {
+		<-done
+		f.addHung(name, -1)
+	}()
+	return &failure
+}
+
+// addHung changes the number of an agent's abandoned reads, and returns the new number.
+func (f *agentFiles) addHung(name string, n int) int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hung[name] += n
+	if f.hung[name] == 0 {
+		delete(f.hung, name)
+	}
+	return f.hung[name]
+}
+
+// readProgram reads the beginning of a program and of its interpreter, and reports whether the program exists.
+func readProgram(path string) bool {
+	head, found := readHead(path)
+	if line, isScript := strings.CutPrefix(head, "#!"); isScript {
+		if words := strings.Fields(line); len(words) > 0 {
+			readHead(words[0])
+		}
+	}
+	return found
+}
+
+func readHead(path string) (head string, found bool) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return "", false
+	}
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return "", true
+	}
+	defer file.Close()
+	var buffer [256]byte         // the kernel's limit for the line that names an interpreter
+	n, _ := file.Read(buffer[:]) // Running the agent reports any error.
+	return string(buffer[:n]), true
+}
+
+// A scriptClass is a class of scripts whose operations time out if the script cannot be read.
+type scriptClass struct {
+	Class
+	files *agentFiles
+}
+
+// Run implements [Class].
+func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result {
+	if failure := c.files.await(ctx, req); failure != nil {
+		return *failure
+	}
+	return c.Class.Run(ctx, req)
+}
+
+// Available reports whether the node should list the class.
+func (c scriptClass) Available(ctx context.Context) bool {
+	a, ok := c.Class.(interface{ Available(context.Context) bool })
+	return !ok || a.Available(ctx)
+}

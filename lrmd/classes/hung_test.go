@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package classes
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+)
+
+func TestOperationTimesOutWhileItsAgentCannotBeRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files, repaired := newAgentFiles(nil, "/volume"), make(chan struct{})
+		var reads atomic.Int32
+		files.read = func(string) bool {
+			reads.Add(1)
+			<-repaired
+			return true
+		}
+		req := agents.Request{Type: "app", Action: "monitor", Timeout: time.Minute}
+		for range 2 * maxHungReads {
+			if failure := files.await(t.Context(), req); failure == nil || failure.Status != agents.StatusTimeout {
+				t.Errorf("got %v, want a timeout", failure)
+			}
+		}
+		if got := reads.Load(); got != maxHungReads {
+			t.Errorf("%d reads hang, want %d", got, maxHungReads)
+		}
+		close(repaired)
+		synctest.Wait()
+		if failure := files.await(t.Context(), req); failure != nil {
+			t.Errorf("got %v after the repair", failure)
+		}
+	})
+}
