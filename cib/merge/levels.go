@@ -53,7 +53,7 @@ func keyLevelsByName(versions ...*siblings) {
 	}
 }
 
-// renameDuplicateLevels gives the fencing levels of a merged document distinct IDs.
+// renameDuplicateLevels makes the IDs of the fencing levels in a merged document distinct.
 func renameDuplicateLevels(root *etree.Element) {
 	seen := map[string]bool{}
 	for level := range document.Children(document.At(root, "configuration", "fencing-topology"), "fencing-level") {

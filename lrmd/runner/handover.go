@@ -48,11 +48,11 @@ func (e *Executor) isHandedOver(resource string) bool {
 }
 
 // endInheritedRuns makes sure that no agent of an earlier executor runs beside the requested one, and reports whether
-// that is so. A repetition or a monitor waits for such an agent. Any other action shows that the cluster has given up
-// on it, so the agent is killed.
+// that is so. A repetition, a monitor or a notification waits for such an agent. Any other action shows that the
+// cluster has given up on it, so the agent is killed.
 func (e *Executor) endInheritedRuns(ctx context.Context, req agents.Request) bool {
 	for _, r := range e.inheritedRuns(req.Instance) {
-		if req.Action == r.action || req.Action == "monitor" {
+		if req.Action == r.action || req.Action == "monitor" || req.Action == "notify" {
 			e.cfg.Log.Info("waiting for an agent that the previous executor started", "resource", r.resource, "action", r.action)
 		} else {
 			e.cfg.Log.Warn("killing an agent that the previous executor started", "resource", r.resource, "action", r.action)
@@ -84,9 +84,9 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 }
 
 // dropSavedOutcome discards the saved outcome of a resource before a one-shot operation that cannot be its repetition.
-// Package exec checks the other operations.
+// A notification keeps it, because it precedes the repetition. Package exec checks the other operations.
 func (e *Executor) dropSavedOutcome(req agents.Request) {
-	if req.Interval == 0 && !outlastsExecutor(req.Action) {
+	if req.Interval == 0 && req.Action != "notify" && !outlastsExecutor(req.Action) {
 		_ = os.Remove(e.handoverFile(req.Instance))
 	}
 }

@@ -126,6 +126,9 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 		req.Timeout = min(req.Timeout, timeLeft(repeatTimeout))
 		res = c.Run(ctx, req)
 	}
+	if req.Action == "stop" && first.Exit != agents.OK && res.Exit == agents.OK {
+		return first // The failed run may have removed the files by which the second run would find the service.
+	}
 	res.Started = first.Started
 	return res
 }
