@@ -11,6 +11,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/messaging"
 )
@@ -59,17 +60,20 @@ func (s statements) rank(members []messaging.MemberID) choice {
 }
 
 // yieldsTo reports whether this document must lose a merge against the other document, regardless of their versions.
-// It loses if it has never had quorum, and the other document has a different identity and was written with quorum.
-// Only the other document then has acknowledged writes that need protection.
+// It loses if it has never had quorum, and the other document has a different identity, has had quorum, and was either
+// written with quorum or taken over. Only the other document then has acknowledged writes that need protection.
 //
 // There are two exceptions. The first is that this document was taken over from an older release or another program
-// at a later version than the other document, so it may contain writes that were acknowledged back then. The second
-// is that an administrator has given it a higher admin_epoch.
+// at a later version than the other document, so it may contain writes that were acknowledged back then. If the other
+// document was created from nothing, its present version counts. The second is that an administrator has given this
+// document a higher admin_epoch.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
-	otherWasWritten := other.Configured && other.Record.Term != (term{}) && other.Record.lastWriteTerm() != (term{})
-	return neverHadQuorum && otherWasWritten && s.Record.ID != other.Record.ID &&
-		compareEpochs(s.Record.inherited(s.Version), other.Record.Inherited) <= 0 && s.Record.AdminEpoch <= other.Version.AdminEpoch
+	otherHasWrites := other.Record.lastWriteTerm() != (term{}) || other.Record.Inherited != (cib.Version{})
+	otherIsInUse := other.Configured && other.Record.Term != (term{}) && otherHasWrites
+	mayHaveWrites := compareEpochs(s.Record.inherited(s.Version), cmp.Or(other.Record.Inherited, other.Version)) > 0
+	return neverHadQuorum && otherIsInUse && s.Record.ID != other.Record.ID &&
+		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
 
 // succeedsOlderRelease reports whether the document of member m must win a merge against the document
