@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cib/xpath"
 )
@@ -295,8 +296,29 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		st := document.New("node_state", "id", p.NodeID, "uname", p.NodeName)
 		document.Add(st, "transient_attributes", "id", p.NodeID).AddChild(set)
 		return "status", st
+	case ScopeCrmConfig:
+		return string(p.Scope), withSynonyms(p.owner(root), set, p.Name, value)
 	}
 	return string(p.Scope), set
+}
+
+// withSynonyms extends the update of a set of cluster options to the option's other names; see [options.Synonyms].
+func withSynonyms(config, update *etree.Element, name, value string) *etree.Element {
+	synonyms := options.Synonyms(config, name)
+	if len(synonyms) == 0 || !Always(document.ChildWith(config, update.Tag, "id", document.ID(update))) {
+		return update
+	}
+	all := document.New(config.Tag)
+	all.AddChild(update)
+	for set := range document.Children(config, update.Tag) {
+		for pair := range document.Children(set, "nvpair") {
+			if slices.Contains(synonyms, pair) {
+				document.Add(document.Add(all, set.Tag, "id", document.ID(set)),
+					"nvpair", "id", document.ID(pair), "name", document.Get(pair, "name"), "value", value)
+			}
+		}
+	}
+	return all
 }
 
 func (p Place) precedence(root *etree.Element) rule.Precedence {

@@ -51,7 +51,7 @@ func Problems(root *etree.Element, now time.Time) []Problem {
 		return nil
 	}
 	f := problemFinder{cluster: Read(root, now)}
-	f.list = f.cluster.Problems()
+	f.list = append(f.cluster.Problems(), f.cluster.overriddenSynonyms()...)
 	config := document.Child(root, "configuration")
 	for set := range document.Children(document.Child(config, "crm_config"), "cluster_property_set") {
 		f.checkPairs("", set, OfCluster)

@@ -31,6 +31,7 @@ func (c *Config) Define(list []string) error {
 	}
 	for _, nv := range typed {
 		if set, ok := c.Find(o.ID); ok {
+			c.stateSynonyms(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
 			c.noteOverridden(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
 		}
 	}
