@@ -4,6 +4,8 @@
 package fencing
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/beevik/etree"
@@ -85,4 +87,13 @@ func (d *Device) Targets(target string) (can, sure bool) {
 	case fence.DynamicList, fence.StatusCheck:
 	}
 	return true, false
+}
+
+func (d *Device) isHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
+
+// MayName reports whether the result of a fencing level can name the device with the given ID. A result names the
+// level's first device that is not a heuristic, or the very first one if it comes from an older release.
+func MayName(level []Device, id string) bool {
+	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.isHeuristic() })
+	return at >= 0 && level[at].ID == id
 }

@@ -295,6 +295,6 @@ func (o *op) seekStep(device, action string) {
 // decisiveDevice returns the ID of the device that a level's result names. That device decides whether the target has
 // to leave the ring. It is the first one, apart from heuristics, which only check a condition and switch nothing.
 func (l *level) decisiveDevice() string {
-	at := slices.IndexFunc(l.steps, func(st step) bool { return !strings.HasPrefix(st.device.Agent, "fence_heuristics_") })
+	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.isHeuristic() })
 	return l.steps[max(at, 0)].device.ID
 }

@@ -61,14 +61,14 @@ func (c *Cluster) EndsCutOff(e fencing.Event) bool {
 func (c *Cluster) HasCutOff(e fencing.Event) bool { return len(c.cuttingLevels(e)) > 0 }
 
 // cuttingLevels returns the fencing levels that may have produced the result e and that include a storage or network
-// fencing device. There can be several, because a result names only the first device of its level.
+// fencing device. There can be several, because a result names only one device of its level.
 func (c *Cluster) cuttingLevels(e fencing.Event) [][]fencing.Device {
 	if c.Root == nil || e.Action == "on" || e.Device == "" {
 		return nil
 	}
 	devices := c.Devices("")
 	levels := fencing.Levels(c.Root, devices, e.Target)
-	isNamed := func(l []fencing.Device) bool { return l[0].ID == e.Device }
+	isNamed := func(l []fencing.Device) bool { return fencing.MayName(l, e.Device) }
 	if !slices.ContainsFunc(levels, isNamed) {
 		// The topology has changed since the fencing, so treat each device as a level.
 		levels = slices.Collect(slices.Chunk(devices, 1))
