@@ -43,3 +43,18 @@ func (r *Resource) CompleteDigests(meta *Metadata) []*etree.Element {
 	}
 	return changed
 }
+
+// RequireRestart changes the resource's restart digests so that they match no parameters, and returns the changed
+// records. The scheduler then restarts the resource without counting a failure.
+func (r *Resource) RequireRestart() []*etree.Element {
+	var changed []*etree.Element
+	for _, id := range slices.Sorted(maps.Keys(r.Records)) {
+		for _, name := range []string{"op-restart-digest", status.StartedPrefix + "op-restart-digest"} {
+			if e := r.Records[id]; document.Get(e, name) != "" {
+				document.Set(e, name, "unknown")
+				changed = append(changed, e)
+			}
+		}
+	}
+	return slices.Compact(changed)
+}

@@ -45,7 +45,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 			return
 		}
 		if op.IsReload() && l.lacksMetadata(op.Agent) {
-			l.record(refusedResult(op, errNoMetadata, l.Now.Wall)) // The recovery restarts the resource.
+			for _, record := range l.history.Know(op.Resource, op.Agent).RequireRestart() {
+				l.amendRecord(op.Resource, record)
+			}
+			l.ack(m.Key, "the agent's meta-data action failed, so the change needs a restart", cib.Version{})
 			return
 		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and

@@ -4,7 +4,6 @@
 package local
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -58,8 +57,6 @@ func (l *machine) postponeReload(op lrmd.Op) bool {
 	l.askForMetadata(op.Agent)
 	return true
 }
-
-var errNoMetadata = errors.New("the agent's meta-data action failed, so it is unknown whether a reload can apply the change")
 
 // lacksMetadata reports whether the last request for an agent's metadata has failed.
 func (l *machine) lacksMetadata(name lrmd.Agent) bool {
