@@ -98,7 +98,7 @@ func (l *Node) continueDeparture() {
 		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
 	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
-	unseen := !l.hasQuorum() && l.isArmed() && l.mayMissArrival()
+	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && l.mayMissArrival()
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
 	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {

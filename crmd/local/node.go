@@ -91,6 +91,9 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	for _, r := range l.history.Resources() {
 		l.ensureAttached(r.ID)
 	}
+	if !first {
+		l.recheckSBD()
+	}
 	if first && l.isShuttingDown() {
 		l.beginShutdown(true)
 	}

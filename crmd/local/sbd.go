@@ -119,6 +119,14 @@ func sendsPills(e *etree.Element) bool {
 	})
 }
 
+// recheckSBD asks a restarted executor whether it watches SBD disks, because its settings may have changed.
+func (l *Node) recheckSBD() {
+	if m := &l.mailbox; m.answered && !m.timerSet {
+		m.answered = false
+		l.vouchTick()
+	}
+}
+
 func (l *Node) vouchTick() {
 	m := &l.mailbox
 	m.timerSet = m.wanted || !m.answered || l.WatchesSBD

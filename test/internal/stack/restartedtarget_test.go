@@ -1,0 +1,20 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "testing"
+
+// An isolated node has missed a migration to itself. Its watchdog must reset it, even if its controller restarts and
+// its stack then stops.
+func TestRestartedMigrationTargetIsResetAfterItsStackStops(t *testing.T) {
+	restarted := variant{text: `cluster fencing=watchdog
+resource name=vm kind=vm prefer=node2 migrate_to=200ms
+kill node=node3 daemon=cibd for=3s
+move resource=vm to=node3 via=node1 after=10ms
+hang node=node2 daemon=lrmd on=migrate_to after=100ms for=1s
+partition node=node3 after=300ms for=3m
+kill node=node3 daemon=crmd after=3s
+shutdown node=node3 after=1s for=3m`}
+	keepsGuarantees(t, restarted.without("kill node=node3 daemon=crmd after=3s\n"), restarted, nil)
+}
