@@ -65,13 +65,16 @@ func (s statements) rank(members []messaging.MemberID) choice {
 //
 // There are two exceptions. The first is that this document was taken over from an older release or another program
 // at a later version than the other document, so it may contain writes that were acknowledged back then. If the other
-// document was created from nothing, its present version counts. The second is that an administrator has given this
+// document has been written with quorum, its present version counts. The second is that an administrator has given this
 // document a higher admin_epoch.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
-	otherHasWrites := other.Record.lastWriteTerm() != (term{}) || other.Record.Inherited != (cib.Version{})
-	otherIsInUse := other.Configured && other.Record.Term != (term{}) && otherHasWrites
-	mayHaveWrites := compareEpochs(s.Record.inherited(s.Version), cmp.Or(other.Record.Inherited, other.Version)) > 0
+	protected := other.Record.Inherited // the version up to which the other document may have acknowledged writes
+	if other.Record.lastWriteTerm() != (term{}) {
+		protected = other.Version
+	}
+	otherIsInUse := other.Configured && other.Record.Term != (term{}) && protected != (cib.Version{})
+	mayHaveWrites := compareEpochs(s.Record.inherited(s.Version), protected) > 0
 	return neverHadQuorum && otherIsInUse && s.Record.ID != other.Record.ID &&
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
 }
