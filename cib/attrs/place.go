@@ -270,6 +270,10 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	} else if p.Set == "" {
 		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
 	}
+	if id == "" && p.Scope == ScopeCrmConfig {
+		// If the set has the option under a newer name, rename that nvpair. A second one would have no effect.
+		id = document.ID(options.Overriding(document.ChildWith(p.owner(root), set.Tag, "id", document.ID(set)), p.Name))
+	}
 	if id == "" {
 		id = SanitizeID(document.ID(set) + "-" + p.Name)
 		if p.Scope != ScopeStatus { // [writeRequests] must choose the same ID as the first release
@@ -296,29 +300,8 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		st := document.New("node_state", "id", p.NodeID, "uname", p.NodeName)
 		document.Add(st, "transient_attributes", "id", p.NodeID).AddChild(set)
 		return "status", st
-	case ScopeCrmConfig:
-		return string(p.Scope), withSynonyms(p.owner(root), set, p.Name, value)
 	}
 	return string(p.Scope), set
-}
-
-// withSynonyms extends the update of a set of cluster options to the option's other names; see [options.Synonyms].
-func withSynonyms(config, update *etree.Element, name, value string) *etree.Element {
-	synonyms := options.Synonyms(config, name)
-	if len(synonyms) == 0 || !Always(document.ChildWith(config, update.Tag, "id", document.ID(update))) {
-		return update
-	}
-	all := document.New(config.Tag)
-	all.AddChild(update)
-	for set := range document.Children(config, update.Tag) {
-		for pair := range document.Children(set, "nvpair") {
-			if slices.Contains(synonyms, pair) {
-				document.Add(document.Add(all, set.Tag, "id", document.ID(set)),
-					"nvpair", "id", document.ID(pair), "name", document.Get(pair, "name"), "value", value)
-			}
-		}
-	}
-	return all
 }
 
 func (p Place) precedence(root *etree.Element) rule.Precedence {
@@ -330,6 +313,12 @@ func (p Place) precedence(root *etree.Element) rule.Precedence {
 func (p Place) Overridden(root *etree.Element, value string) string {
 	_, data := p.Update(root, value)
 	for nv := range document.All(data, "nvpair") {
+		for set := range document.Children(p.owner(root), "cluster_property_set") {
+			other := options.Overriding(set, document.Get(nv, "name"))
+			if other != nil && document.ID(other) != document.ID(nv) && document.Get(other, "value") != value {
+				return document.Get(other, "name") + " sets the same option and takes precedence; delete it"
+			}
+		}
 		return p.precedence(root).Overridden(document.ID(nv.Parent()), document.Get(nv, "name"), value)
 	}
 	return ""

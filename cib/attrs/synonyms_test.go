@@ -14,21 +14,26 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-func TestUpdateOfOptionCoversItsOtherNames(t *testing.T) {
+func TestUpdateOfOptionReplacesNewerNameOrWarns(t *testing.T) {
 	root := document.Empty("pacemaker-3.9")
 	set := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "cib-bootstrap-options")
 	document.Add(set, "nvpair", "id", "newer", "name", "fencing-enabled", "value", "false")
-	document.Add(set, "nvpair", "id", "older", "name", "stonith-enabled", "value", "yes")
+	older := document.Add(set, "nvpair", "id", "older", "name", "stonith-enabled", "value", "yes")
 	if got := options.Problems(root, time.Time{}); len(got) != 1 || got[0].Name != "stonith-enabled" {
 		t.Errorf("got the problems %v, want one about stonith-enabled", got)
 	}
-	section, data := attrs.Place{Scope: attrs.ScopeCrmConfig, Name: "stonith-enabled"}.Update(root, "true")
+	place := attrs.Place{Scope: attrs.ScopeCrmConfig, Name: "stonith-enabled"}
+	if place.Overridden(root, "true") == "" {
+		t.Error("an update without effect draws no warning")
+	}
+	set.RemoveChild(older)
+	section, data := place.Update(root, "true")
 	req := cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data)}
 	out, err := operation.Apply(root, req, operation.Meta{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !options.Read(out.Root, time.Time{}).Bool("stonith-enabled") || len(options.Problems(out.Root, time.Time{})) > 0 {
-		t.Errorf("fencing is not enabled under both names:\n%s", document.Format(out.Root))
+		t.Errorf("fencing is not enabled:\n%s", document.Format(out.Root))
 	}
 }

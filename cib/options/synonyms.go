@@ -13,23 +13,23 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Synonyms returns the nvpairs of a crm_config element that set the named cluster option under another name, without a
-// rule. The newest name takes precedence, so a tool that changes an option must change these nvpairs too.
-func Synonyms(config *etree.Element, name string) []*etree.Element {
+// newerNames returns the other names of a cluster option that take precedence over the given name.
+func newerNames(name string) []string {
 	o, known := Lookup(OfCluster, name)
 	if !known {
 		return nil
 	}
-	var pairs []*etree.Element
-	for set := range document.Children(config, "cluster_property_set") {
-		for pair := range document.Children(set, "nvpair") {
-			other := document.Get(pair, "name")
-			if other != name && slices.Contains(o.allSpellings, other) && document.ID(pair) != "" && document.Child(set, "rule") == nil {
-				pairs = append(pairs, pair)
-			}
+	return o.allSpellings[:max(slices.Index(o.allSpellings, name), 0)]
+}
+
+// Overriding returns an nvpair of a set of cluster options that sets the named option under a newer name, or nil.
+func Overriding(set *etree.Element, name string) *etree.Element {
+	for _, newer := range newerNames(name) {
+		if pair := document.ChildWith(set, "nvpair", "name", newer); pair != nil && set.Tag == "cluster_property_set" {
+			return pair
 		}
 	}
-	return pairs
+	return nil
 }
 
 // overriddenSynonyms lists the settings that have no effect because the same option has another value under a newer name.

@@ -123,18 +123,7 @@ func (c *Config) statePair(nv *etree.Element, value string) {
 		return
 	}
 	c.stateAttr(nv, "value", value)
-	c.stateSynonyms(nv.Parent(), document.Get(nv, "name"), value)
 	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
-}
-
-// stateSynonyms assigns the new value of a cluster option to the option's other names; see [options.Synonyms].
-func (c *Config) stateSynonyms(set *etree.Element, name, value string) {
-	if set.Tag != "cluster_property_set" || document.Child(set, "rule") != nil {
-		return
-	}
-	for _, pair := range options.Synonyms(set.Parent(), name) {
-		c.stateAttr(pair, "value", value)
-	}
 }
 
 // noteOverridden adds a note for the user if a name-value pair in the given attribute set has no effect because

@@ -12,6 +12,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
@@ -31,7 +32,6 @@ func (c *Config) Define(list []string) error {
 	}
 	for _, nv := range typed {
 		if set, ok := c.Find(o.ID); ok {
-			c.stateSynonyms(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
 			c.noteOverridden(set.Element, document.Get(nv, "name"), document.Get(nv, "value"))
 		}
 	}
@@ -39,6 +39,17 @@ func (c *Config) Define(list []string) error {
 		c.markRemoteNodes()
 	}
 	return nil
+}
+
+// dropOverriding removes the nvpairs of an existing set that would override the typed options under their newer names.
+func (c *Config) dropOverriding(set, typed *etree.Element) {
+	for nv := range document.Children(typed, "nvpair") {
+		name := document.Get(nv, "name")
+		if other := options.Overriding(set, name); other != nil && options.Overriding(typed, name) == nil {
+			c.note("%s replaces %s, which is the same option", name, document.Get(other, "name"))
+			set.RemoveChild(other)
+		}
+	}
 }
 
 func (c *Config) create(o grammar.Object) error {
@@ -49,6 +60,7 @@ func (c *Config) create(o grammar.Object) error {
 	exists = exists && (old.Kind.Name != "node" || old.ID == o.ID && document.Get(old.Element, "type") != "remote")
 	switch {
 	case exists && isOptions(o) && old.Kind == o.Kind:
+		c.dropOverriding(old.Element, o.Element)
 		c.mergePairs(old.Element, o.Element)
 		return nil
 	case exists && isOptions(o):

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// The last node of a cleanly stopped cluster restarts its controller, and then stops. It must not be reset.
+func TestLastIdleNodeStopsAfterControllerRestart(t *testing.T) {
+	for _, wait := range []time.Duration{0, 300 * time.Millisecond, time.Second, 3 * time.Second, 30 * time.Second} {
+		t.Run(fmt.Sprint(wait), func(t *testing.T) {
+			c := clusterWithIdleNode3(t, "true")
+			for i := range 2 {
+				c.requestShutdown(i)
+				c.runFor(10 * time.Second)
+				c.crash(i)
+				c.runFor(20 * time.Second)
+			}
+			if wait > 0 {
+				c.killCRM(2, 100*time.Millisecond)
+				c.runFor(wait)
+			}
+			c.requestShutdown(2)
+			if c.runFor(time.Minute); c.resets > 0 {
+				t.Errorf("%d resets", c.resets)
+			}
+		})
+	}
+}
