@@ -44,11 +44,11 @@ func (l *machine) invoke(m *wire.Invoke) {
 			l.ack(m.Key, "the agent may have been upgraded, so the change may need a restart", cib.Version{})
 			return
 		}
-		if op.IsReload() && l.lacksMetadata(op.Agent) {
+		if l.needsRestart(op) {
 			for _, record := range l.history.Know(op.Resource, op.Agent).RequireRestart() {
 				l.amendRecord(op.Resource, record)
 			}
-			l.ack(m.Key, "the agent's meta-data action failed, so the change needs a restart", cib.Version{})
+			l.ack(m.Key, "the change needs a restart, because the agent's metadata has changed or cannot be read", cib.Version{})
 			return
 		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and

@@ -31,9 +31,8 @@ func (l *machine) askForMetadata(name lrmd.Agent) {
 	}
 }
 
-// postponeReload reports whether a reload must not run now. If the reload changes a parameter that the known metadata
-// does not declare, the method first requests the metadata again. It keeps refusing the reload if that parameter turns
-// out to need a restart, which the DC plans once the CIB has the new digests.
+// postponeReload reports whether a reload has to wait for its agent's metadata. The method requests the metadata again,
+// once for each reload, if the last request failed or the reload changes a parameter that the agent did not declare.
 func (l *machine) postponeReload(op lrmd.Op) bool {
 	a := l.agent(op.Agent)
 	running, known := l.history.Instance(op.Resource)
@@ -43,11 +42,10 @@ func (l *machine) postponeReload(op lrmd.Op) bool {
 	params := lrmd.InstanceParams(op.Params)
 	isChanged := func(name string) bool { return params[name] != running.Params[name] }
 	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) {
-		if a.asked || slices.ContainsFunc(a.meta.Restart, isChanged) {
-			return true
+		if !a.asked {
+			delete(a.postponed, op.Resource)
 		}
-		delete(a.postponed, op.Resource)
-		return false
+		return a.asked
 	}
 	isUndeclared := func(name string) bool { return isChanged(name) && !slices.Contains(a.meta.Declared, name) }
 	if !l.lacksMetadata(op.Agent) && !slices.ContainsFunc(slices.Collect(maps.Keys(params)), isUndeclared) {
@@ -56,6 +54,19 @@ func (l *machine) postponeReload(op lrmd.Op) bool {
 	a.postponed[op.Resource] = params
 	l.askForMetadata(op.Agent)
 	return true
+}
+
+// needsRestart reports whether op is a reload that may not apply its change. The DC may have planned it before the CIB
+// showed the metadata of an upgraded agent.
+func (l *machine) needsRestart(op lrmd.Op) bool {
+	meta := l.agent(op.Agent).meta
+	if !op.IsReload() || meta == nil {
+		return false
+	}
+	running, known := l.history.Instance(op.Resource)
+	params := lrmd.InstanceParams(op.Params)
+	isChanged := func(name string) bool { return params[name] != running.Params[name] }
+	return l.lacksMetadata(op.Agent) || known && slices.ContainsFunc(meta.Restart, isChanged)
 }
 
 // lacksMetadata reports whether the last request for an agent's metadata has failed.

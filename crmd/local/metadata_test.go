@@ -53,10 +53,13 @@ func TestReloadWithUndeclaredParameterWaitsForMetadata(t *testing.T) {
 			}
 		}
 		answerMetadata(l, text)
-		if got := l.postponeReload(reload); got != needsRestart {
+		if l.postponeReload(reload) {
+			t.Error("the reload still waits")
+		}
+		if got := l.needsRestart(reload); got != needsRestart {
 			t.Errorf("the reload is refused: %t, want %t", got, needsRestart)
 		}
-		if !l.postponeReload(reload) {
+		if !needsRestart && !l.postponeReload(reload) {
 			t.Error("a later reload relied on the same check")
 		}
 	}
