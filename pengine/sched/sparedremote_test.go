@@ -59,3 +59,21 @@ func TestRemoteNodeWithoutConnectionIsFencedOnlyIfItWasInUse(t *testing.T) {
 	scheduleOnTwoNodes(t, "", service+entryOfFar).checkAbsent(t, "stonith-far")
 	scheduleOnTwoNodes(t, "", service+entryOfFarWith("other")+"option startup-fencing=false").checkAbsent(t, "stonith-far")
 }
+
+func TestUnprobedResourceWaitsForRemoteNodeAfterColdStart(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+primitive p
+location home p n1 100
+location l1 p far 10 resource-discovery=never
+primitive local
+location l2 local far -INFINITY resource-discovery=never
+location l3 local n1 100
+location l4 far n1 100
+`
+	w := scheduleOnTwoNodes(t, "", entryOfFar+config)
+	w.checkAbsent(t, "p_start")
+	w.checkOrder(t, "local_monitor_0@n1", "local_start_0@n1")
+	for _, constraint := range []string{"", "colocation c far p INFINITY", "order o p far", "order o p far kind=Optional"} {
+		scheduleOnTwoNodes(t, "", entryOfFar+config+constraint).checkOrder(t, "far_monitor_0@n1", "far_start_0@n1")
+	}
+}

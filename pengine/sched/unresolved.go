@@ -143,6 +143,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	// resources that are never probed on the node. Block those that are banned from it too, because a ban does not
 	// stop a resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
+	// When a node is connected, it reports even the resources that are never probed there. Wait for that report.
+	awaitsReport := n.HistoryLost(s.c) && s.isAboutToConnect(n)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
@@ -150,12 +152,18 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 			}
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
-			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && unfenced {
+			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && (unfenced || awaitsReport) {
 				hidden = append(hidden, r)
 			}
 		}
 	}
 	return hidden
+}
+
+// isAboutToConnect reports whether the graph starts the connection to a remote node.
+func (s *scheduler) isAboutToConnect(n *node) bool {
+	isPlanned := func(a *action) bool { return a.is(inGraph) }
+	return n.Connection != nil && slices.ContainsFunc(s.of[n.Connection].findTask(taskStart, nil, false), isPlanned)
 }
 
 // conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
