@@ -14,14 +14,13 @@
 package lrmdv1
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -1935,47 +1934,44 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var (
-	file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
-	file_lrmd_v1_lrmd_proto_goTypes  = []any{
-		(*Agent)(nil),                 // 0: lrmd.v1.Agent
-		(*Op)(nil),                    // 1: lrmd.v1.Op
-		(*Result)(nil),                // 2: lrmd.v1.Result
-		(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
-		(*Instance)(nil),              // 4: lrmd.v1.Instance
-		(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
-		(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
-		(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
-		(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
-		(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
-		(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
-		(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
-		(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
-		(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
-		(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
-		(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
-		(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
-		(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
-		(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
-		(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
-		(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
-		(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
-		(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
-		(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
-		(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
-		(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
-		(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
-		(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
-		(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
-		nil,                           // 29: lrmd.v1.Op.ParamsEntry
-		nil,                           // 30: lrmd.v1.Instance.ParamsEntry
-		nil,                           // 31: lrmd.v1.FenceRequest.ParamsEntry
-		nil,                           // 32: lrmd.v1.AlertRequest.EnvEntry
-		(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
-		(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
-	}
-)
-
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_lrmd_v1_lrmd_proto_goTypes = []any{
+	(*Agent)(nil),                 // 0: lrmd.v1.Agent
+	(*Op)(nil),                    // 1: lrmd.v1.Op
+	(*Result)(nil),                // 2: lrmd.v1.Result
+	(*Snapshot)(nil),              // 3: lrmd.v1.Snapshot
+	(*Instance)(nil),              // 4: lrmd.v1.Instance
+	(*ExecuteRequest)(nil),        // 5: lrmd.v1.ExecuteRequest
+	(*ExecuteResponse)(nil),       // 6: lrmd.v1.ExecuteResponse
+	(*CancelRequest)(nil),         // 7: lrmd.v1.CancelRequest
+	(*CancelResponse)(nil),        // 8: lrmd.v1.CancelResponse
+	(*ForgetRequest)(nil),         // 9: lrmd.v1.ForgetRequest
+	(*ForgetResponse)(nil),        // 10: lrmd.v1.ForgetResponse
+	(*WatchRequest)(nil),          // 11: lrmd.v1.WatchRequest
+	(*WatchResponse)(nil),         // 12: lrmd.v1.WatchResponse
+	(*MetadataRequest)(nil),       // 13: lrmd.v1.MetadataRequest
+	(*MetadataResponse)(nil),      // 14: lrmd.v1.MetadataResponse
+	(*AgentsRequest)(nil),         // 15: lrmd.v1.AgentsRequest
+	(*ProvidersRequest)(nil),      // 16: lrmd.v1.ProvidersRequest
+	(*ClassesRequest)(nil),        // 17: lrmd.v1.ClassesRequest
+	(*NamesResponse)(nil),         // 18: lrmd.v1.NamesResponse
+	(*FenceRequest)(nil),          // 19: lrmd.v1.FenceRequest
+	(*FenceResponse)(nil),         // 20: lrmd.v1.FenceResponse
+	(*ResetRequest)(nil),          // 21: lrmd.v1.ResetRequest
+	(*ResetResponse)(nil),         // 22: lrmd.v1.ResetResponse
+	(*AlertRequest)(nil),          // 23: lrmd.v1.AlertRequest
+	(*AlertResponse)(nil),         // 24: lrmd.v1.AlertResponse
+	(*FeedRequest)(nil),           // 25: lrmd.v1.FeedRequest
+	(*FeedResponse)(nil),          // 26: lrmd.v1.FeedResponse
+	(*VouchRequest)(nil),          // 27: lrmd.v1.VouchRequest
+	(*VouchResponse)(nil),         // 28: lrmd.v1.VouchResponse
+	nil,                           // 29: lrmd.v1.Op.ParamsEntry
+	nil,                           // 30: lrmd.v1.Instance.ParamsEntry
+	nil,                           // 31: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 32: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
+}
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
 	33, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
