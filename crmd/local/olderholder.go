@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -39,8 +40,8 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 	if oldAddress != "" && (oldAddress != address || oldContainer != container) {
 		l.ownWrite(cib.Request{
 			Op: cib.OpModify,
-			XPath: fmt.Sprintf("/cib/status/node_state[@id='%s' and @%s='%s' and @%s='%s']",
-				name, status.AddressAttr, oldAddress, status.ContainerAttr, oldContainer),
+			XPath: fmt.Sprintf("/cib/status/node_state[@id=%s and @%s=%s and @%s=%s]",
+				xpath.Literal(name), status.AddressAttr, xpath.Literal(oldAddress), status.ContainerAttr, xpath.Literal(oldContainer)),
 			Data: document.Compact(view.RemoteState(name, status.MachineAttrs(address, container)...)),
 		}, nil)
 	}
@@ -48,8 +49,8 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 	if old := document.Get(mark, "value"); old != "" && old != status.InUseValue(address) {
 		l.ownWrite(cib.Request{
 			Op: cib.OpModify,
-			XPath: fmt.Sprintf("/cib/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s' and @value='%s']",
-				name, status.InUseAttr, old),
+			XPath: fmt.Sprintf("/cib/configuration/nodes/node[@id=%s]/*/nvpair[@name='%s' and @value=%s]",
+				xpath.Literal(name), status.InUseAttr, xpath.Literal(old)),
 			Data: document.Compact(document.New("nvpair", "id", document.ID(mark), "value", status.InUseValue(address))),
 		}, nil)
 	}
