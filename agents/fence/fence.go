@@ -133,7 +133,8 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 		// The cluster assumes that no agent acts after its timeout, which it counts from its request. The time for
 		// reading the secrets and the metadata, and for starting the agent, is therefore part of the timeout.
 		if cmd.Timeout -= ck.Now() - began; cmd.Timeout <= 0 {
-			return agents.Failed(agents.GenericError, agents.StatusTimeout, "Fence agent's metadata or secrets could not be read in time")
+			return agents.Failed(agents.GenericError, agents.StatusTimeout,
+				"Fence agent's metadata or secrets could not be read in time; check for a hung disk")
 		}
 		cmd.Deadline = clock.Boottime().Now() + cmd.Timeout
 	}

@@ -68,7 +68,8 @@ func (s *service) Fence(ctx context.Context, req *lrmdv1.FenceRequest) (*lrmdv1.
 		call.Timeout = min(call.Timeout, deadline.AsDuration()-clock.Boottime().Now())
 	}
 	if call.Timeout <= 0 {
-		return wire.FromFencing(agents.Failed(agents.GenericError, agents.StatusTimeout, "the executor read the request too late"), nil), nil
+		const reason = "the request timed out before lrmd read it; check the load on that node"
+		return wire.FromFencing(agents.Failed(agents.GenericError, agents.StatusTimeout, reason), nil), nil
 	}
 	if !s.power.free.TryAcquire(1) {
 		return nil, fmt.Errorf("%w: %d fence agents are already running", lrmd.ErrBusy, maxFencing)
