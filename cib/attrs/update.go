@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"github.com/beevik/etree"
@@ -188,6 +189,20 @@ func (t *Table) Expire(name string) {
 	for _, e := range t.Waiting(name) {
 		t.due = append(t.due, e.Key)
 	}
+}
+
+// Timers returns a timer with the full dampening delay for each attribute that has a pending value. If the attribute
+// has no stored delay because the delay came with the update, the timer is that of a typical ping resource.
+func (t *Table) Timers() (timers []Timer) {
+	const typicalDelay = 5 * time.Second
+	seen := map[string]bool{}
+	for _, e := range t.Waiting("") {
+		if !seen[e.Name] {
+			seen[e.Name] = true
+			timers = append(timers, Timer{e.Name, cmp.Or(t.dampen[e.Name], typicalDelay)})
+		}
+	}
+	return timers
 }
 
 // Waiting returns the pending values of an attribute, or of all attributes if name is "", sorted by node and name.

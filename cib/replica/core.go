@@ -428,9 +428,7 @@ func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 		// would not give a unique tag, because the same members may have formed a group before.
 		c.newGroup(deriveTag(c.tag, ch))
 		c.answerCompletedWrites()
-		if c.table.Pending() && c.members[0] == c.self {
-			c.send(message{Kind: kindFlush})
-		}
+		c.restoreTimers()
 		return
 	}
 	c.beginSync(tagOf(ch), false)

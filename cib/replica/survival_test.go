@@ -209,3 +209,25 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestChangeOfMembershipDoesNotEndDampening(t *testing.T) {
+	w := newRunningCluster(t, 3, nil)
+	w.quiet = true
+	n := w.nodes[0]
+	pingd(w, n, "1000")
+	w.fireTimers(n)
+	w.drain()
+	pingd(w, n, "0")
+	w.crash(w.nodes[2])
+	w.drain()
+	w.start(w.nodes[2])
+	w.drain()
+	if got := pingdInDocument(n); got != "1000" {
+		t.Errorf("pingd is %q before its delay has passed", got)
+	}
+	w.fireTimers(w.nodes[1]) // This member has taken over the timer.
+	w.drain()
+	if got := pingdInDocument(n); got != "0" {
+		t.Errorf("pingd is %q after its delay", got)
+	}
+}

@@ -26,9 +26,6 @@ type syncState struct {
 	// from a member that has the same document, and carries the unresponsive member's attributes. It is used only
 	// to restore those attributes.
 	standIns statements
-	// keepsTimers is set as long as the synchronization has changed neither the membership nor any member's
-	// state. The dampening timers are then all still running, so dampened values need not be written early.
-	keepsTimers bool
 	// The unsent field holds the description of this member's document until the description is
 	// sent. A member that resumes from a snapshot delays sending until the other members of its
 	// previous group have joined.
@@ -75,7 +72,7 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	c.mode, c.tag = ModeMeeting, tag
 	c.sync = syncState{
 		states: statements{}, standIns: statements{}, out: map[messaging.MemberID]protocol.Range{},
-		keepsTimers: sameGroup, unsent: &st,
+		unsent: &st,
 	}
 	if c.resume == nil || st.Resumed {
 		c.sendStatement()
@@ -121,7 +118,6 @@ func (c *Core) hold(from messaging.MemberID, m message, length int) {
 	if len(c.sync.held) >= maxHeld || c.sync.length+length > maxHeldLen {
 		c.notice(1, "dropped a write because too many writes are waiting for CIB synchronization to finish",
 			"node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
-		c.sync.keepsTimers = false // the message may come from a timer
 		if o := c.ops[m.Seq]; from == c.self && o != nil {
 			o.err = &cib.Error{
 				Code: cib.CodeTimeout,
@@ -181,7 +177,6 @@ func (c *Core) tryChoose() {
 		c.finishSync()
 		return
 	}
-	c.sync.keepsTimers = false
 	c.sendParts(ch)
 }
 
@@ -348,7 +343,7 @@ func (c *Core) onPart(from messaging.MemberID, m message) {
 // finishSync ends a synchronization and applies the held writes in order.
 func (c *Core) finishSync() {
 	held := c.sync.held
-	states, keepsTimers := c.sync.states, c.sync.keepsTimers
+	states := c.sync.states
 	c.sync = syncState{}
 	c.mode, c.syncedSize = ModeReady, len(c.members)
 	if c.resume != nil && !c.mayResume() {
@@ -375,11 +370,6 @@ func (c *Core) finishSync() {
 			c.apply(h.from, h.m)
 		}
 	}
-	if c.table.Pending() && !keepsTimers {
-		// Write all dampened values now, because their timers may never fire. A timer may
-		// have been lost when its daemon exited, or may have fired while the replica was
-		// in no group.
-		c.send(message{Kind: kindFlush})
-	}
+	c.restoreTimers()
 	c.answerCompletedWrites()
 }

@@ -125,3 +125,20 @@ func TestMistypedStatusReplacementDoesNotDisableRecovery(t *testing.T) {
 		lab.Until(t, 45*time.Second, "the lost DC is fenced", c.fileContains("fencing.log", "fenced"))
 	})
 }
+
+// An attribute of node3 is missing for a few seconds, and its delay is 60 s. Meanwhile, node2 shuts down.
+func TestShutdownOfOtherNodeDoesNotEndDampening(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithAttributes(t, 0, "")
+		c.run(3, "attrd_updater -n connected -Y -d 60s")
+		c.run(3, "attrd_updater -n connected -D")
+		if faulty {
+			c.stop(2)
+		}
+		c.pause(4 * time.Second)
+		c.run(3, "attrd_updater -n connected -U 1")
+		if strings.Contains(c.read("actions.log"), "stop node3") {
+			t.Error("the instance on node3 was stopped before the delay ended")
+		}
+	})
+}
