@@ -22,10 +22,6 @@ const (
 	// exitGrace is how long an operation other than a stop waits for the leftover processes of a failed
 	// operation, in case they are about to exit.
 	exitGrace = time.Second
-	// repeatTimeout is the minimum timeout for the second run of an agent, which takes place after a failed
-	// operation's leftover processes have exited. Without a minimum, a slow first run could leave too little time and
-	// make a stop fail. The operation's own timeout applies if it is shorter.
-	repeatTimeout = 20 * time.Second
 )
 
 // A remnant represents the leftover processes of a failed or interrupted operation. Those processes could
@@ -99,10 +95,9 @@ func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
 // Leftover processes are killed only after a successful stop, so that the agent can first shut down a half-started
 // service cleanly. (Those of a migration are killed earlier.) A probe or a demotion fails if leftover processes keep
 // running, and the cluster then stops the resource. Once the processes are gone, the agent runs again, because they
-// may have changed the resource since the first run.
+// may have changed the resource since the first run. Each run gets the whole timeout.
 func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
 	began, remnants := e.cfg.Clock.Now(), e.lingering.of(req.Instance)
-	timeLeft := func(least time.Duration) time.Duration { return max(req.Timeout-(e.cfg.Clock.Now()-began), least) }
 	first := c.Run(ctx, req)
 	e.endFailedMigrations(e.lingering.of(req.Instance))
 	remnants = slices.DeleteFunc(remnants, func(r remnant) bool { return !r.canOverturn(req, first) })
@@ -112,7 +107,7 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 	wait := exitGrace
 	if req.Action == "stop" {
 		e.killRemnants(remnants)
-		wait = timeLeft(exec.UnkillableAfter)
+		wait = max(req.Timeout-(e.cfg.Clock.Now()-began), exec.UnkillableAfter)
 	}
 	e.awaitRemnants(ctx, remnants, wait)
 	var res agents.Result
@@ -123,7 +118,6 @@ func (e *Executor) runConclusively(ctx context.Context, c classes.Class, req age
 		res = agents.Failed(agents.GenericError, agents.StatusDone,
 			"processes of a failed %s are still running below process %d", remnants[0].action, remnants[0].subreaper.PID)
 	default:
-		req.Timeout = min(req.Timeout, timeLeft(repeatTimeout))
 		res = c.Run(ctx, req)
 	}
 	if req.Action == "stop" && first.Exit != agents.OK && res.Exit == agents.OK {

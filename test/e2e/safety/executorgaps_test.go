@@ -219,3 +219,21 @@ func TestInheritedRoleChangeDelaysOtherPromotion(t *testing.T) {
 		}
 	}
 }
+
+// Every stop takes 23 of its 40 seconds, like that of a script with a fixed sleep.
+func TestSlowStopAfterFailedStartDoesNotFence(t *testing.T) {
+	for title, helper := range map[string]string{"control": "", "leftover": "sleep 10 &\n"} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+"op stop timeout=40s meta target-role=Stopped"+preferNode3)
+			c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "stop)", "stop) sleep 23;", 1))
+			c.write("hook-start-node3", 0o644, helper+"exit 1")
+			c.run(1, "crm resource start svc")
+			lab.Until(t, limit, "the stop ends", func() error {
+				if c.fencings() > 0 {
+					t.Fatalf("node3 was fenced:\n%s", c.run(1, "crm_mon -1f"))
+				}
+				return c.runsOn(1, 2)()
+			})
+		})
+	}
+}
