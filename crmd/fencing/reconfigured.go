@@ -63,15 +63,15 @@ func (d *Device) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", d.Agent, d.Params)))
 }
 
-// updateDevices begins the current level again if it has several devices and one of them has been changed. It reports
-// whether it has done so. Steps that use different versions of the configuration could switch off one outlet twice,
-// and never the other.
+// updateDevices begins the current level again if one of its devices has been changed, and reports whether it has done
+// so. The change may have corrected an outlet. Steps that use different versions of the configuration could also switch
+// off one outlet twice, and never the other.
 func (c *Coordinator) updateDevices(o *op) bool {
 	l, planned := o.levels[0], map[string]Device{}
 	for _, d := range l.requiredDevices() {
 		planned[d.ID] = d // If the level has begun again, the later step counts.
 	}
-	if c.LevelsOf == nil || len(planned) < 2 || l.isRestoringPower() {
+	if c.LevelsOf == nil || len(planned) == 0 || l.isRestoringPower() {
 		return false
 	}
 	isChanged := func(d Device) bool {

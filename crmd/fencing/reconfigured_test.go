@@ -82,3 +82,20 @@ func TestLevelBeginsAgainIfItsDevicesChange(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyDeviceRunsAgainIfItsOutletIsCorrected(t *testing.T) {
+	withPlug := func(plug string) [][]Device { return [][]Device{{{ID: "a", Params: map[string]string{"plug": plug}}}} }
+	var got []string
+	c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })
+	levels, runners := withPlug("4"), []Runner{{Name: "n1"}}
+	c.LevelsOf = func(string) ([][]Device, bool) { return levels, true }
+	out := c.Start(0, time.Time{}, Request{ID: "op", Target: "n2", Action: "reboot", Timeout: time.Minute}, levels, runners)
+	levels = withPlug("2")
+	for len(out.Runs) > 0 && len(got) < 10 {
+		got = append(got, out.Runs[0].Device.Params["plug"])
+		out = c.Answered(0, time.Time{}, Answer{ID: out.Runs[0].ID, OK: true}, runners)
+	}
+	if text := strings.Join(got, " "); text != "4 2" {
+		t.Errorf("the device switched the outlets %q, want 4 and then 2", text)
+	}
+}

@@ -5,6 +5,7 @@ package safety
 
 import (
 	"io"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -161,4 +162,20 @@ func TestRollbackKeepsLaterChangeOfAnotherLevel(t *testing.T) {
 func (c *cluster) addFirstLevel(id, target, device string) {
 	c.write("level.xml", 0o644, `<fencing-level id="`+id+`" target="`+target+`" index="1" devices="`+device+`"/>`)
 	c.run(1, "cibadmin --create --scope fencing-topology --xml-file "+c.path("level.xml"))
+}
+
+// The outlet of a level's only device is corrected while its agent runs.
+func TestLevelEditOfOnlyDeviceRepeatsFencing(t *testing.T) {
+	for title, more := range map[string]string{"control": powerStrip("b", "b", 3) + "fencing_topology node3: a,b", "fault": ""} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 4)+more+"\nproperty stonith-action=off")
+			c.write("stall-a", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitCreation("stalled-a")
+			c.loadConfig(1, powerStrip("a", "a", 3))
+			c.pause(2 * time.Second)
+			c.check(os.Remove(c.path("stalled-a")))
+			c.checkRecoveryFollowsPowerLoss("a3")
+		})
+	}
 }
