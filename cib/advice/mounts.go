@@ -12,12 +12,9 @@ import (
 // checkMountPoints finds Filesystem resources that have the same directory. The agent identifies a file system only by
 // its mount point, so each of those resources takes the other's mount for its own, even if it is disabled.
 func (c *checker) checkMountPoints() {
-	owners := map[string]string{}
-	for primitive := range document.All(document.At(c.root, "configuration", "resources"), "primitive") {
-		agent := primitive
-		if template := c.byID[document.Get(primitive, "template")]; template != nil {
-			agent = template
-		}
+	owners, resources := map[string]string{}, document.Section(c.root, "resources")
+	for primitive := range document.All(resources, "primitive") {
+		agent := document.AgentOf(resources, primitive)
 		if document.Get(agent, "type") != "Filesystem" || primitive.Parent().Tag == "bundle" {
 			continue
 		}

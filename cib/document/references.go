@@ -68,3 +68,12 @@ func resolveRefs(e *etree.Element, index Index, refs *int, depth int) {
 		resolveRefs(k, index, refs, depth)
 	}
 }
+
+// AgentOf returns the element that names a primitive's agent: its template in the resources section if it refers to
+// one, or else the primitive itself. It returns nil if the template is missing.
+func AgentOf(resources, primitive *etree.Element) *etree.Element {
+	if id := Get(primitive, "template"); id != "" {
+		return ChildWith(resources, "template", "id", id)
+	}
+	return primitive
+}

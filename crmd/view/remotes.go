@@ -49,10 +49,7 @@ func (c *Cluster) Remote(name string) string {
 
 // isConnection reports whether a primitive is the connection to a remote node.
 func isConnection(resources, primitive *etree.Element) bool {
-	agent := primitive
-	if id := document.Get(primitive, "template"); id != "" {
-		agent = document.ChildWith(resources, "template", "id", id)
-	}
+	agent := document.AgentOf(resources, primitive)
 	return document.Get(agent, "class") == "ocf" && document.Get(agent, "provider") == "pacemaker" &&
 		document.Get(agent, "type") == "remote"
 }

@@ -81,7 +81,7 @@ func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	connected := sync.OnceValue(c.connectedGuests)
 	for _, e := range childList(c.resourcesXML) {
 		switch {
-		case e.Tag == "primitive" && isConnection(c.agentOf(e)):
+		case e.Tag == "primitive" && isConnection(document.AgentOf(c.resourcesXML, e)):
 			c.createRemoteNode(document.ID(e))
 		case e.Tag == "primitive":
 			c.createGuestNode(e, nodesOnly, connected)
@@ -91,14 +91,6 @@ func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 			}
 		}
 	}
-}
-
-// agentOf returns the element that names a primitive's agent: its template if it has one, or else the primitive itself.
-func (c *Cluster) agentOf(primitive *etree.Element) *etree.Element {
-	if id := document.Get(primitive, "template"); id != "" {
-		return document.ChildWith(c.resourcesXML, "template", "id", id)
-	}
-	return primitive
 }
 
 func childList(e *etree.Element) []*etree.Element {

@@ -49,10 +49,7 @@ func (c *Config) isRemoteNode(name string) bool {
 
 // remoteNodeOf returns the name of the remote or guest node that a primitive defines, or "".
 func (c *Config) remoteNodeOf(p *etree.Element) string {
-	agent := p
-	if id := document.Get(p, "template"); id != "" {
-		agent = document.ChildWith(c.section("resources", false), "template", "id", id)
-	}
+	agent := document.AgentOf(c.section("resources", false), p)
 	if document.Get(agent, "provider") == "pacemaker" && document.Get(agent, "type") == "remote" {
 		return document.ID(p)
 	}
