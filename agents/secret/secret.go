@@ -36,12 +36,9 @@ func IsPlaceholder(value string) bool { return value == placeholder }
 // is a stop, which then runs with the remaining secrets, because a resource must be stopped
 // even if a secret is gone.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
-	whole, err := Resolve(dir, resource, params)
-	switch {
-	case err == nil:
-		return whole, nil
-	case action == "stop":
-		return resolveAvailable(dir, resource, params), nil
+	available, err := resolveAvailable(dir, resource, params)
+	if err == nil || action == "stop" {
+		return available, nil
 	}
 	r := agents.Failed(agents.NotConfigured, agents.StatusNoSecrets, "%v", err)
 	return nil, &r
@@ -51,14 +48,24 @@ func ForAction(dir, resource, action string, params map[string]string) (map[stri
 // secrets, it returns params itself. dir is the directory of the secrets, or "" for the
 // default.
 func Resolve(dir, resource string, params map[string]string) (map[string]string, error) {
-	var out map[string]string
+	all, err := resolveAvailable(dir, resource, params)
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// resolveAvailable substitutes the secrets that can be read, and keeps the placeholders of the others. It also returns
+// the error for one of those.
+func resolveAvailable(dir, resource string, params map[string]string) (out map[string]string, failure error) {
 	for name, value := range params {
 		if value != placeholder {
 			continue
 		}
 		s, err := read(dir, resource, name)
 		if err != nil {
-			return nil, err
+			failure = err
+			continue
 		}
 		if out == nil {
 			out = maps.Clone(params)
@@ -66,23 +73,9 @@ func Resolve(dir, resource string, params map[string]string) (map[string]string,
 		out[name] = s
 	}
 	if out == nil {
-		return params, nil
+		out = params
 	}
-	return out, nil
-}
-
-// resolveAvailable is like [Resolve], but keeps the placeholder of each secret that cannot be read.
-func resolveAvailable(dir, resource string, params map[string]string) map[string]string {
-	out := maps.Clone(params)
-	for name, value := range params {
-		if value != placeholder {
-			continue
-		}
-		if s, err := read(dir, resource, name); err == nil {
-			out[name] = s
-		}
-	}
-	return out
+	return out, failure
 }
 
 func read(dir, resource, name string) (string, error) {
