@@ -260,6 +260,8 @@ type location struct {
 	probe status.ProbeMode
 	nodes []place
 	named []*node // the nodes that the constraint selects by name
+	// usesAttributes is set if the result depends on node attributes that can be lost with the status section.
+	usesAttributes bool
 }
 
 type place struct {
@@ -427,6 +429,17 @@ func (s *scheduler) addRuleLocation(e *etree.Element, r *rsc, sub []string) {
 	}
 	l := s.newLocation(id, r, document.Get(e, "resource-discovery"), places)
 	l.role, l.named = role, s.nodesNamedIn(x)
+	l.usesAttributes = byAttr || testsNodeAttribute(x)
+}
+
+// testsNodeAttribute reports whether a rule tests a node attribute that is not built in.
+func testsNodeAttribute(x *etree.Element) bool {
+	for e := range document.All(x, "expression") {
+		if !slices.Contains([]string{status.AttrName, "#id", "#kind"}, document.Get(e, "attribute")) {
+			return true
+		}
+	}
+	return false
 }
 
 // nodesNamedIn returns the nodes that a rule selects with an expression of the form "#uname eq NAME".

@@ -77,3 +77,24 @@ location l4 far n1 100
 		scheduleOnTwoNodes(t, "", entryOfFar+config+constraint).checkOrder(t, "far_monitor_0@n1", "far_start_0@n1")
 	}
 }
+
+func TestResourceWaitsForRemoteNodeThatMayHaveLostItsAttributes(t *testing.T) {
+	config := func(expression string) string {
+		return entryOfFar + `primitive far ocf:pacemaker:remote
+primitive p
+location home p n1 100
+xml constraints <rsc_location id="l" rsc="p" resource-discovery="never"><rule id="r" score="-INFINITY">` +
+			`<expression id="e" attribute="#kind" operation="eq" value="remote"/>` + expression + "</rule></rsc_location>\n"
+	}
+	scheduleOnTwoNodes(t, "", config("")).checkOrder(t, "p_monitor_0@n1", "p_start_0@n1")
+	scheduleOnTwoNodes(t, "", config(`<expression id="e2" attribute="ready" operation="not_defined"/>`)).checkAbsent(t, "p_start")
+}
+
+func TestFailedConnectionIsRecoveredDespiteIgnorePolicy(t *testing.T) {
+	const config = `xml resources <primitive id="far" class="ocf" provider="pacemaker" type="remote">` +
+		`<operations><op id="m" name="monitor" interval="30s" on-fail="ignore"/></operations></primitive>
+location home far n1 100
+`
+	w := scheduleOnTwoNodes(t, "", config+runningRemote+"ran n1 far monitor interval=30s rc=1")
+	w.checkOrder(t, "far_stop_0@n1", "far_start_0@n1")
+}

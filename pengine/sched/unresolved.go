@@ -152,12 +152,29 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 			}
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
+			if !allowed && (unfenced || awaitsReport) {
+				// The node has lost its transient attributes, which may have allowed the resource there.
+				allowed = r.isPlacedByAttributes() && !s.precedesConnection(r, needs)
+			}
 			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && (unfenced || awaitsReport) {
 				hidden = append(hidden, r)
 			}
 		}
 	}
 	return hidden
+}
+
+// isPlacedByAttributes reports whether node attributes decide where r or one of its ancestors may run or be probed.
+func (r *rsc) isPlacedByAttributes() bool {
+	return r != nil && (slices.ContainsFunc(r.locations, func(l *location) bool { return l.usesAttributes }) || r.parent.isPlacedByAttributes())
+}
+
+// precedesConnection reports whether the connection to any remote or guest node needs r. Two nodes that each held
+// back the other's prerequisite would never be connected.
+func (s *scheduler) precedesConnection(r *rsc, needs requirements) bool {
+	return slices.ContainsFunc(s.nodes, func(n *node) bool {
+		return n.Connection != nil && slices.Contains(needs.of(s.of[n.Connection]), r)
+	})
 }
 
 // isAboutToConnect reports whether the graph starts the connection to a remote node.

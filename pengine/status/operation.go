@@ -274,7 +274,11 @@ func (c *Cluster) OnFailOf(r *Resource, task string, intervalMS uint, meta map[s
 	v, has := meta["on-fail"]
 	reset := r.Is(IsConnection) && c.FindNode(r.ID).IsRemote() && !IsProbe(task, intervalMS) && task != "start"
 	if !reset || r.Is(Managed) {
-		if f, ok := c.parseOnFail(r, v, has); ok {
+		switch f, ok := c.parseOnFail(r, v, has); {
+		case ok && f == OnFailIgnore && r.Is(IsConnection) && task != "lrm_delete" && task != "stop" && c.IsRunByQuorate():
+			c.warnf("on-fail=ignore has no effect on the connection %s, because nothing on its node "+
+				"can be monitored or stopped until a failed connection is recovered", r.ID)
+		case ok:
 			return f
 		}
 	}

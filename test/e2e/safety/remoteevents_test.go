@@ -70,6 +70,8 @@ func TestRemoteDiscoveryRulesKeepOneCopy(t *testing.T) {
 	runRemoteScenarios(t, map[string][]remoteStep{
 		"control":   withRule("reboot", "rule -inf: not_defined ready"),
 		"permanent": withRule("forever", "resource-discovery=exclusive rule 0: defined ready"),
+		"exclusive": withRule("reboot", "resource-discovery=exclusive rule 0: defined ready"),
+		"never":     withRule("reboot", "resource-discovery=never rule -inf: not_defined ready"),
 		"no probes": {configures("property enable-startup-probes=false\nrsc_defaults resource-stickiness=500\nlocation far svc 1: node4"), cyclesPower, remoteIsSpared, serviceReaches(4)},
 	})
 }
@@ -99,5 +101,7 @@ func TestRemoteNodeRecoversAfterIgnoredStartFailure(t *testing.T) {
 			func(c *cluster) { lab.Until(c.t, limit, "the service runs", c.runsOn(1, 2, 3, 4)) },
 		}
 	}
-	runRemoteScenarios(t, map[string][]remoteStep{"control": steps(""), "ignore": steps("on-fail=ignore")})
+	unmonitored := steps("")
+	unmonitored[0] = configures(explicitConnection + "op start interval=0 timeout=2s on-fail=ignore")
+	runRemoteScenarios(t, map[string][]remoteStep{"control": steps(""), "ignore": steps("on-fail=ignore"), "no monitor": unmonitored})
 }

@@ -163,6 +163,7 @@ func TestRemoteMonitoringResumesAfterOutage(t *testing.T) {
 	}
 	runRemoteScenarios(t, map[string][]remoteStep{
 		"control": {monitored, losesHolder, recoversFromCrash},
+		"ignored": {monitored, configures(explicitConnection + "op monitor interval=2s on-fail=ignore"), reboot, recoversFromCrash},
 		"expired": {
 			monitored, configures(explicitConnection + "meta failure-timeout=5s"), unmanage, killsRemote, startsRemote, wait,
 			manage, recoversFromCrash,
