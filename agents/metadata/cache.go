@@ -51,6 +51,15 @@ func NewCache(ck clock.Clock) *Cache {
 // Get returns the metadata of an agent, which is identified by its file path. On a cache miss, Get
 // calls the ask function to fetch the metadata.
 func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
+	return c.get(ctx, path, ask, true)
+}
+
+// Refresh is like [Cache.Get], but calls ask even if the cache has the metadata. It still returns a recent failure.
+func (c *Cache) Refresh(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
+	return c.get(ctx, path, ask, false)
+}
+
+func (c *Cache) get(ctx context.Context, path string, ask func(context.Context) (string, error), reuse bool) (string, error) {
 	st, err := os.Stat(path)
 	if err != nil {
 		return "", fmt.Errorf("metadata: %w", err)
@@ -64,7 +73,7 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	defer func() { <-e.lock }()
 	same := e.mod.Equal(st.ModTime()) && e.size == st.Size()
 	switch {
-	case same && e.text != "":
+	case same && e.text != "" && reuse:
 		return e.text, nil
 	case same && e.err != nil && c.clock.Now()-e.failedAt < errorCacheTime:
 		return "", e.err

@@ -120,7 +120,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
-		Path: path, Args: []string{c.agentAction(ctx, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
+		Path: path, Args: []string{c.agentAction(ctx, path, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
 		Timeout: req.Timeout, Started: req.Started, Subreaper: req.Subreaper,
 	})
 	o.Stdout, o.Stderr = secrets.Blank(o.Stdout), secrets.Blank(o.Stderr)
@@ -135,11 +135,13 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 
 // agentAction returns the action name to pass to the agent. The cluster always requests
 // reload-agent, but agents older than OCF 1.1 call that action reload.
-func (c *Class) agentAction(ctx context.Context, req agents.Request) string {
+func (c *Class) agentAction(ctx context.Context, path string, req agents.Request) string {
 	if req.Action != "reload-agent" {
 		return req.Action
 	}
-	text, err := c.Metadata(ctx, req.Provider, req.Type)
+	text, err := c.cache.Get(ctx, path, func(ctx context.Context) (string, error) {
+		return c.fetchMetadata(ctx, path, req.Provider, req.Type)
+	})
 	if err != nil {
 		return req.Action
 	}
@@ -223,14 +225,14 @@ func exitReason(stderr []byte) string {
 	return s
 }
 
-// Metadata returns the output of the agent's meta-data action. The output is cached until
-// the agent's file changes.
+// Metadata returns the output of the agent's meta-data action. It runs the action each time, because the agent's
+// file may be a wrapper, which stays the same when the agent is upgraded.
 func (c *Class) Metadata(ctx context.Context, provider, typ string) (string, error) {
 	path, err := c.Find(provider, typ)
 	if err != nil {
 		return "", err
 	}
-	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) { return c.fetchMetadata(ctx, path, provider, typ) })
+	return c.cache.Refresh(ctx, path, func(ctx context.Context) (string, error) { return c.fetchMetadata(ctx, path, provider, typ) })
 }
 
 func (c *Class) fetchMetadata(ctx context.Context, path, provider, typ string) (string, error) {

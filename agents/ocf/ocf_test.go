@@ -283,7 +283,8 @@ func TestAgentDirectoriesAreSearchedInOrder(t *testing.T) {
 	}
 }
 
-func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
+// An agent's file may be a wrapper, so an unchanged file does not mean unchanged metadata.
+func TestMetadataIsReadEachTime(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	script := "#!/bin/sh\necho $1 >>" + log + "\necho '<resource-agent name=\"T\"/>'\n"
@@ -300,7 +301,7 @@ func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
 	if _, err := c.Metadata(t.Context(), "p", "T"); err != nil {
 		t.Fatal(err)
 	}
-	if b, _ := os.ReadFile(log); string(b) != "meta-data\nmeta-data\n" {
+	if b, _ := os.ReadFile(log); string(b) != "meta-data\nmeta-data\nmeta-data\n" {
 		t.Errorf("asked: %q", b)
 	}
 	for name, script := range map[string]string{

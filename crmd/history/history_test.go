@@ -157,16 +157,16 @@ func TestMetadata(t *testing.T) {
 		{
 			"OCF 1.1: what is not reloadable forces a restart",
 			`<?xml version="1.0"?><!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd"><resource-agent name="x"><version>1.1</version><parameters><parameter name="a" reloadable="1"/><parameter name="b"/><parameter name="c" private="true"/></parameters><actions><action name="reload-agent"/></actions></resource-agent>`,
-			Metadata{Reloads: true, Restart: []string{"b", "c"}, Private: []string{"c"}, Declared: []string{"a", "b", "c"}},
+			Metadata{Reloads: true, Restart: []string{"b", "c"}, Private: []string{"c"}},
 		},
 		{
 			"OCF 1.0: unique parameters force a restart, and passwords are private",
 			`<resource-agent name="x"><version>1.0</version><parameters><parameter name="a" unique="1"/><parameter name="passwd"/></parameters><actions><action name="reload"/></actions></resource-agent>`,
-			Metadata{Reloads: true, Restart: []string{"a"}, Private: []string{"passwd"}, Declared: []string{"a", "passwd"}},
+			Metadata{Reloads: true, Restart: []string{"a"}, Private: []string{"passwd"}},
 		},
 		{
 			"an agent that cannot reload", `<resource-agent name="x"><version>1.0</version><parameters><parameter name="a" unique="1"/></parameters><actions><action name="start"/></actions></resource-agent>`,
-			Metadata{Declared: []string{"a"}},
+			Metadata{},
 		},
 	} {
 		got, err := ParseMetadata(tc.text)

@@ -17,8 +17,6 @@ type Metadata struct {
 	Restart []string
 	// Private names the parameters whose values are secret.
 	Private []string
-	// Declared names all of the agent's parameters.
-	Declared []string
 }
 
 // ParseMetadata extracts a [Metadata] from an agent's metadata XML.
@@ -32,7 +30,6 @@ func ParseMetadata(text string) (Metadata, error) {
 	agent, legacy := a.Supports("reload-agent"), a.Supports("reload") && !a.Modern()
 	m := Metadata{Reloads: agent || legacy}
 	for _, p := range a.Parameters {
-		m.Declared = append(m.Declared, p.Name)
 		if agent && !p.Reloadable || !agent && legacy && p.Unique {
 			m.Restart = append(m.Restart, p.Name)
 		}

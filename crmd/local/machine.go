@@ -69,10 +69,11 @@ type machine struct {
 
 // An agent holds the cached metadata of a resource agent.
 type agent struct {
-	asked bool              // a request for the metadata has not been answered yet
-	text  string            // the XML of meta, or "" if the last request failed
-	meta  *history.Metadata // nil until the executor has answered
-	held  []lrmd.Result     // results that wait for the metadata
+	asked   bool              // a request for the metadata has not been answered yet
+	askedAt time.Duration     // when the metadata was last requested
+	text    string            // the XML of meta, or "" if the last request failed
+	meta    *history.Metadata // nil until the executor has answered
+	held    []lrmd.Result     // results that wait for the metadata
 	// postponed holds the parameters of each resource's latest postponed reload; see [machine.postponeReload].
 	postponed map[string]map[string]string
 }

@@ -6,6 +6,7 @@ package local
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
@@ -13,43 +14,39 @@ import (
 
 // An agent's metadata decides whether a changed parameter needs a restart or only a reload. A wrong reload would leave
 // the service running with its old parameters, where a later stop would not find it. Agents can be upgraded at any
-// time, so the controller keeps asking the executor, which caches the metadata until the agent's file changes.
+// time, so each reload is checked against metadata that was read for it.
+
+// metadataInterval keeps a burst of starts or probes from running the meta-data action once for each of them.
+const metadataInterval = 10 * time.Second
 
 // requestMetadata requests the metadata of an operation's agent if it is unknown, or if the operation starts or probes
 // a resource.
 func (l *machine) requestMetadata(op lrmd.Op) {
 	isDue := op.Action == "start" || op.Action == "migrate_from" || op.Action == "monitor" && op.Interval == 0
-	if isDue || l.agent(op.Agent).text == "" {
+	if a := l.agent(op.Agent); a.text == "" || isDue && l.Now.Mono >= a.askedAt+metadataInterval {
 		l.askForMetadata(op.Agent)
 	}
 }
 
 func (l *machine) askForMetadata(name lrmd.Agent) {
 	if a := l.agent(name); name.Class == "ocf" && !a.asked {
-		a.asked = true
+		a.asked, a.askedAt = true, l.Now.Mono
 		l.Emit(step.Metadata{On: l.on, Agent: name})
 	}
 }
 
 // postponeReload reports whether a reload has to wait for its agent's metadata. The method requests the metadata again,
-// once for each reload, if the last request failed or the reload changes a parameter that the agent did not declare.
+// once for each reload.
 func (l *machine) postponeReload(op lrmd.Op) bool {
-	a := l.agent(op.Agent)
-	running, known := l.history.Instance(op.Resource)
-	if !op.IsReload() || !known || a.meta == nil {
+	if !op.IsReload() || op.Agent.Class != "ocf" || op.Agent.IsConnection() {
 		return false
 	}
-	params := lrmd.InstanceParams(op.Params)
-	isChanged := func(name string) bool { return params[name] != running.Params[name] }
-	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) {
+	a, params := l.agent(op.Agent), lrmd.InstanceParams(op.Params)
+	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) && a.meta != nil {
 		if !a.asked {
 			delete(a.postponed, op.Resource)
 		}
 		return a.asked
-	}
-	isUndeclared := func(name string) bool { return isChanged(name) && !slices.Contains(a.meta.Declared, name) }
-	if !l.lacksMetadata(op.Agent) && !slices.ContainsFunc(slices.Collect(maps.Keys(params)), isUndeclared) {
-		return false
 	}
 	a.postponed[op.Resource] = params
 	l.askForMetadata(op.Agent)
@@ -66,13 +63,7 @@ func (l *machine) needsRestart(op lrmd.Op) bool {
 	running, known := l.history.Instance(op.Resource)
 	params := lrmd.InstanceParams(op.Params)
 	isChanged := func(name string) bool { return params[name] != running.Params[name] }
-	return l.lacksMetadata(op.Agent) || known && slices.ContainsFunc(meta.Restart, isChanged)
-}
-
-// lacksMetadata reports whether the last request for an agent's metadata has failed.
-func (l *machine) lacksMetadata(name lrmd.Agent) bool {
-	a := l.agent(name)
-	return a.meta != nil && a.text == ""
+	return !meta.Reloads || known && slices.ContainsFunc(meta.Restart, isChanged)
 }
 
 // requestMetadataOfRestored requests the metadata of the agents whose resources are active in a restored history.

@@ -25,6 +25,7 @@ func answerMetadata(l *Node, text string) {
 func TestStartRecordsParametersOfUpgradedAgent(t *testing.T) {
 	l := nodeRunning(t, orderedConfig)
 	for i, text := range []string{reloadingAgent, upgradedAgent} {
+		l.Now.Mono += metadataInterval
 		start := opOfFS("start", i+1, 0)
 		l.recordPending(start)
 		l.LRMResult(lrmd.Result{Op: start, CallID: i + 1})
@@ -35,16 +36,17 @@ func TestStartRecordsParametersOfUpgradedAgent(t *testing.T) {
 	}
 }
 
-func TestReloadWithUndeclaredParameterWaitsForMetadata(t *testing.T) {
-	for text, needsRestart := range map[string]bool{reloadingAgent: false, upgradedAgent: true} {
+func TestEveryReloadWaitsForMetadata(t *testing.T) {
+	withoutReload := strings.ReplaceAll(reloadingAgent, `"reload-agent"`, `"notify"`)
+	for text, needsRestart := range map[string]bool{reloadingAgent: false, upgradedAgent: true, withoutReload: true} {
 		l := nodeRunning(t, orderedConfig)
 		start, reload := opOfFS("start", 1, 0), opOfFS("reload-agent", 2, 0)
 		l.recordPending(start)
 		answerMetadata(l, reloadingAgent)
 		l.LRMResult(lrmd.Result{Op: start, CallID: 1})
 		reload.Params = map[string]string{"level": "2"}
-		if l.postponeReload(reload) {
-			t.Error("the change of a reloadable parameter was postponed")
+		if !l.postponeReload(reload) {
+			t.Error("the change of a reloadable parameter relied on the earlier metadata")
 		}
 		reload.Params["port"] = "8080"
 		for range 2 {

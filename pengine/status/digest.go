@@ -56,8 +56,9 @@ func (d *Digest) Same(recorded, now string) bool {
 
 // digestKey is the key of the digest cache.
 type digestKey struct {
-	node *Node
-	op   string
+	node          *Node
+	op            string
+	restartParams string
 }
 
 // digestParams returns the parameters for an operation's digest. The first result holds all of
@@ -181,10 +182,14 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 //
 // Like Pacemaker, CompareDigest computes an operation's digests for the first history entry that it sees, and reuses
 // them for later entries of the same operation. As a result, a later entry's own lists of excluded parameters are
-// ignored. A later entry's restart digest is also ignored if the first entry had none.
+// ignored. A later entry's restart digest is also ignored if the first entry had none. In a Quorate cluster, only
+// entries with the same list of non-reloadable parameters share their digests.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
-	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}
+	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS), ""}
+	if c.IsRunByQuorate() {
+		key.restartParams = document.Get(op, "op-force-restart") // An upgrade of the agent can change this list.
+	}
 	d := c.digests[key]
 	if d == nil {
 		d = c.digest(r, n, task, intervalMS, op, c.Sanitized)
