@@ -73,6 +73,8 @@ location l4 far n1 100
 	w := scheduleOnTwoNodes(t, "", entryOfFar+config)
 	w.checkAbsent(t, "p_start")
 	w.checkOrder(t, "local_monitor_0@n1", "local_start_0@n1")
+	const failedPrerequisite = "primitive net\norder o net far\nran n1 net start rc=6\n"
+	scheduleOnTwoNodes(t, "", entryOfFar+config+failedPrerequisite).checkAbsent(t, "p_start")
 	for _, constraint := range []string{"", "colocation c far p INFINITY", "order o p far", "order o p far kind=Optional"} {
 		scheduleOnTwoNodes(t, "", entryOfFar+config+constraint).checkOrder(t, "far_monitor_0@n1", "far_start_0@n1")
 	}

@@ -143,8 +143,10 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	// resources that are never probed on the node. Block those that are banned from it too, because a ban does not
 	// stop a resource during maintenance.
 	unfenced := s.c.IsUnknownInMaintenance(n)
-	// When a node is connected, it reports even the resources that are never probed there. Wait for that report.
-	awaitsReport := n.HistoryLost(s.c) && s.isAboutToConnect(n)
+	// When a node is connected, it reports even the resources that are never probed there. Wait for that report,
+	// unless the node is being fenced.
+	fencing := s.fencingOf(n)
+	awaitsReport := n.HistoryLost(s.c) && (fencing == nil || !fencing.belongsInGraph())
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
@@ -175,12 +177,6 @@ func (s *scheduler) precedesConnection(r *rsc, needs requirements) bool {
 	return slices.ContainsFunc(s.nodes, func(n *node) bool {
 		return n.Connection != nil && slices.Contains(needs.of(s.of[n.Connection]), r)
 	})
-}
-
-// isAboutToConnect reports whether the graph starts the connection to a remote node.
-func (s *scheduler) isAboutToConnect(n *node) bool {
-	isPlanned := func(a *action) bool { return a.is(inGraph) }
-	return n.Connection != nil && slices.ContainsFunc(s.of[n.Connection].findTask(taskStart, nil, false), isPlanned)
 }
 
 // conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
