@@ -32,6 +32,16 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 	return ""
 }
 
+// whyTargetEscaped returns a reason to cancel a later power device of a level if its target has rebooted and rejoined
+// during the delay. The DC recalls such an order too, but a later DC may not know of it.
+func (l *Node) whyTargetEscaped(d delayedRun) string {
+	run, anywhere := &d.action.Run, func(string) bool { return true }
+	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {
+		return ""
+	}
+	return l.whyCauseEnded(&wire.FenceRun{Target: run.Target, BootID: d.boot})
+}
+
 // voteWait is how long fencing is delayed when its target has just returned, so that the target's controller has time
 // to vote in the DC election.
 const voteWait = time.Second
@@ -46,7 +56,7 @@ func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 
 // whyOutOfReach returns a reason if the cluster may not run a fence device on its own initiative, and "" otherwise.
 // A fencing level that has begun may always be completed, and so may a fencing that a client in this partition has
-// requested.
+// requested, unless the order dates from before a merge.
 func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	isHere := func(name string) bool {
 		n := l.Peers.ByName(name)
@@ -55,13 +65,15 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	// Find out whether this is the first device of a fencing level. Only the order for a first device has a boot ID.
 	// It does not always have one, so also check this node's record of the fencing operation.
 	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op)
-	if run.Action == "on" || !begins || l.Fences.ClientAsks(run.Target, isHere) {
+	if run.Action == "on" || !begins {
 		return ""
 	}
-	if n := l.Peers.ByName(run.Target); n != nil {
-		if run.Ring != 0 && run.Ring < l.RejoinedRing && !n.Online() {
-			return "another partition may have fenced " + run.Target + " since the order was sent"
-		}
+	switch n := l.Peers.ByName(run.Target); {
+	case n != nil && run.Ring != 0 && run.Ring < l.RejoinedRing && !n.Online():
+		return "another partition may have fenced " + run.Target + " since the order was sent"
+	case l.Fences.ClientAsks(run.Target, isHere):
+		return ""
+	case n != nil:
 		return l.OutOfReach(n)
 	}
 	if run.IfNoQuorum || l.Quorum.Quorate || l.Options.Text("no-quorum-policy") == "ignore" {

@@ -47,6 +47,9 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
 	d := delayedRun{action: step.RunFence{Run: *f, Device: devices[at]}, due: l.Now.Mono + f.Delay}
+	if n := l.Peers.ByName(f.Target); n != nil {
+		d.boot = l.Record(n).LastBoot()
+	}
 	if d.unfences() {
 		d.witnesses = l.askWitnesses(f)
 	}
@@ -95,6 +98,7 @@ const timerFenceDelay = "fence delay"
 type delayedRun struct {
 	action    step.RunFence
 	due       time.Duration
+	boot      string               // the target's boot ID when the order arrived
 	witnesses []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
 }
 
@@ -108,7 +112,7 @@ func (l *Node) runDelayed() {
 	var wakeups []time.Duration
 	for _, d := range l.delayed {
 		run := &d.action.Run
-		why := l.whyObsolete(run, d.action.Device)
+		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))
 		if why == "" && d.unfences() {
 			why = l.whyNotUnfence(d)
 		}
