@@ -203,6 +203,9 @@ func (c *checker) checkFencing() {
 			other = true
 			continue
 		}
+		if strings.HasPrefix(document.Get(p, "type"), "fence_heuristics_") {
+			continue // A heuristic fences nothing.
+		}
 		names, ok := c.fenceTargets(p)
 		if !ok {
 			return // the device determines its targets at run time

@@ -163,3 +163,15 @@ func TestParseVersionAcceptsShortForms(t *testing.T) {
 		}
 	}
 }
+
+func TestUndoRefusesFencingLevelOfAnotherNode(t *testing.T) {
+	withLevel := func(target, devices string) *etree.Element {
+		root := parse(t, "")
+		topology := document.Add(document.Child(root, "configuration"), "fencing-topology")
+		document.Add(topology, "fencing-level", "id", "l", "target", target, "devices", devices)
+		return root
+	}
+	if _, err := Undo(withLevel("n3", "a,b"), withLevel("n2", "a"), withLevel("n2", "a,b")); !errors.Is(err, ErrConflict) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+}

@@ -46,6 +46,11 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
+	if now.Tag == "fencing-level" && !document.Equal(now, after) && !document.Equal(now, before) {
+		// Shells number the levels by position, so this ID may now belong to another node's level.
+		u.recordConflict(now, "was modified again")
+		return
+	}
 	var names []string
 	for _, e := range []*etree.Element{before, after} {
 		for i := range e.Attr {

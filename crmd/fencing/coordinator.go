@@ -517,5 +517,8 @@ func (c *Coordinator) sortedOps() []*op {
 	return slices.SortedFunc(maps.Values(c.ops), func(a, b *op) int { return cmp.Compare(a.number, b.number) })
 }
 
-// Manual reports whether the event is an administrator's confirmation that a node is down.
-func (e Event) Manual() bool { return e.Device == "manual_ack" }
+// Manual reports whether the event is an administrator's confirmation that a node is down. A real device may have the
+// same ID, but its delegate is a node.
+func (e Event) Manual() bool {
+	return e.Device == "manual_ack" && (e.Delegate == "" || e.Delegate == "a human")
+}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -43,18 +45,18 @@ func warnPowerAfterStorage(levels [][]Device) []string {
 	return nil
 }
 
-// missingLevelProblems warns about each cluster node that seems to be missing from fencing-topology. Such a node has
+// missingLevelProblems warns about each node that seems to be missing from fencing-topology. Such a node has
 // no fencing levels, but two of its devices form one level for another node. Without a level, either device alone
 // counts as fencing the node, although it may cut only one of two power supplies.
 func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {
-		if n.Remote || len(levelsFor(c.Root, n.Name)) > 0 {
+		if n.IsGuest() || len(levelsFor(c.Root, n.Name)) > 0 {
 			continue
 		}
 		for l := range document.Children(document.Section(c.Root, "fencing-topology"), "fencing-level") {
 			level, _ := findDevices(devices, strings.Split(document.Get(l, "devices"), ","))
-			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can })
+			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can || d.isHeuristic() })
 			if len(level) > 1 {
 				list = append(list, fmt.Sprintf("%s has no fencing level, so it counts as fenced if only one of %s and %s succeeds: "+
 					"add the node to fencing-topology", n.Name, level[0].ID, level[1].ID))
@@ -63,4 +65,34 @@ func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 		}
 	}
 	return list
+}
+
+// ignoredLevelProblems warns about the fencing levels that are never used, or not for all the nodes that they match.
+func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
+	var list []string
+	for _, n := range c.Nodes {
+		if n.IsGuest() {
+			continue
+		}
+		var matching []*etree.Element
+		for l := range document.Children(document.Section(c.Root, "fencing-topology"), "fencing-level") {
+			if levelMatches(c.Root, l, n.Name) {
+				matching = append(matching, l)
+			}
+		}
+		isNamed := slices.ContainsFunc(matching, func(l *etree.Element) bool { return levelKind(l) == byName })
+		at := slices.IndexFunc(matching, func(l *etree.Element) bool { return levelKind(l) != levelKind(matching[0]) })
+		if at >= 0 && !isNamed {
+			list = append(list, fmt.Sprintf("the fencing level with %s is ignored for %s, because only the first matching pattern or attribute "+
+				"counts: give the node its levels by name", document.Get(matching[at], "devices"), n.Name))
+		}
+		for _, ids := range levelsFor(c.Root, n.Name) {
+			if level, complete := findDevices(devices, ids); complete && !canFence(level) {
+				list = append(list, fmt.Sprintf("the fencing level with only %s is ignored, because a heuristic fences nothing: "+
+					"add the real device to that level", strings.Join(ids, ",")))
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }

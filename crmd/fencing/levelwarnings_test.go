@@ -86,3 +86,34 @@ func TestNodeMissingFromFencingTopologyCausesWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoredFencingLevelCausesWarning(t *testing.T) {
+	level := func(target, devices string) string {
+		return fmt.Sprintf(`<fencing-level id="l-%s" index="1" %s devices="%[1]s"/>`, devices, target)
+	}
+	general := level(`target-pattern=".*"`, "a")
+	for topology, want := range map[string]struct {
+		warning string
+		levels  int
+	}{
+		"":                                     {"", 2},
+		general + level(`target="node1"`, "b"): {"", 1},
+		general + level(`target-pattern="node1"`, "b"): {"the fencing level with b is ignored for node1", 1},
+		level(`target="node1"`, "ping"):                {"the fencing level with only ping is ignored", 0},
+	} {
+		root, err := document.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config/><nodes><node id="1" uname="node1"/></nodes>
+			<resources><primitive id="a" class="stonith" type="fence_x"/><primitive id="b" class="stonith" type="fence_x"/>
+			<primitive id="ping" class="stonith" type="fence_heuristics_ping"/></resources><constraints/>
+			<fencing-topology>%s</fencing-topology></configuration><status/></cib>`, topology))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(Problems(root, wall), "\n"); !strings.Contains(got, want.warning) || (got == "") != (want.warning == "") {
+			t.Errorf("%s: the warnings are %q, want %q", topology, got, want.warning)
+		}
+		devices := []Device{{ID: "a"}, {ID: "b"}, {ID: "ping", Agent: "fence_heuristics_ping"}}
+		if got := Levels(root, devices, "node1"); len(got) != want.levels {
+			t.Errorf("%s: node1 has %d levels, want %d", topology, len(got), want.levels)
+		}
+	}
+}

@@ -32,7 +32,8 @@ func Problems(root *etree.Element, now time.Time) []string {
 		list = append(list, d.warnIgnoredHosts(c)...)
 		list = append(list, d.warnSharedPlug(c, devices)...)
 	}
-	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices))
+	return slices.Concat(list, topologyProblems(c, devices), levelOrderProblems(c, devices), missingLevelProblems(c, devices),
+		ignoredLevelProblems(c, devices))
 }
 
 func (d *Device) problems(c *status.Cluster) []string {

@@ -27,7 +27,7 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	var sure, maybe [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {
-		if level, complete := findDevices(devices, ids); complete {
+		if level, complete := findDevices(devices, ids); complete && canFence(level) {
 			maybe = append(maybe, level)
 		}
 		for _, id := range ids {
@@ -36,7 +36,7 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	}
 	for _, d := range devices {
 		switch can, known := d.Targets(target); {
-		case grouped[d.ID]:
+		case grouped[d.ID] || d.isHeuristic():
 		case can && known:
 			sure = append(sure, []Device{d})
 		case can:
@@ -68,11 +68,16 @@ func topologyLevels(root *etree.Element, devices []Device, target string) ([][]D
 	ids := levelsFor(root, target)
 	var out [][]Device
 	for _, index := range slices.Sorted(maps.Keys(ids)) {
-		if level, complete := findDevices(devices, ids[index]); complete {
+		if level, complete := findDevices(devices, ids[index]); complete && canFence(level) {
 			out = append(out, level)
 		}
 	}
 	return out, len(ids) > 0
+}
+
+// canFence reports whether a level has a device that acts on its target. A heuristic only checks a condition.
+func canFence(level []Device) bool {
+	return slices.ContainsFunc(level, func(d Device) bool { return !d.isHeuristic() })
 }
 
 // findDevices returns the devices with the given IDs, and reports whether all of them exist.

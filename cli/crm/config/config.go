@@ -55,7 +55,7 @@ func (c *Config) Seen() *etree.Element { return cmp.Or(c.seen, c.base) }
 func (c *Config) configuration() *etree.Element { return document.Child(c.root, "configuration") }
 
 // Changed reports whether the configuration differs from what was read. The order of the objects
-// within a section is ignored, except for option sets.
+// within a section is ignored, except for option sets and fencing levels.
 func (c *Config) Changed() bool {
 	before, now := document.Child(c.base, "configuration"), c.configuration()
 	if document.Equal(c.base, c.root) {
@@ -66,7 +66,7 @@ func (c *Config) Changed() bool {
 	}
 	for _, section := range now.ChildElements() {
 		old := document.Child(before, section.Tag)
-		if old == nil || len(old.Child) != len(section.Child) {
+		if old == nil || len(old.Child) != len(section.Child) || section.Tag == "fencing-topology" && !document.Equal(old, section) {
 			return true
 		}
 		byID := map[string]*etree.Element{}

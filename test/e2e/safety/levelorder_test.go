@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Only node3 has two power supplies, so its pattern has to come before the general one.
+func TestLevelChoiceFollowsNewOrder(t *testing.T) {
+	const general, special = " pattern:.* a", " pattern:node3 a,b"
+	for title, extra := range map[string]string{"control": "\nproperty stonith-timeout=61s", "order only": ""} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology"+general+special)
+			c.write("order.crm", 0o644, "fencing_topology"+special+general+extra+"\n")
+			t.Log(c.run(1, "crm configure load update "+c.path("order.crm")))
+			t.Log(c.run(1, "crm configure show fencing_topology"))
+			c.awaitIdle(1)
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.checkRecoveryFollowsPowerLoss("a3", "b3")
+		})
+	}
+}
+
+// A level that matches a node must not be ignored without a warning.
+func TestLevelChoiceWithOverlappingPatterns(t *testing.T) {
+	for title, target := range map[string]string{"control": "node3:", "second pattern": "pattern:node3"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 3)+powerStrip("b", "b", 3)+"fencing_topology pattern:.* a "+target+" a,b")
+			if out, _ := c.try(1, "crm_verify -LV"); strings.Contains(out, "level") {
+				return
+			}
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.checkRecoveryFollowsPowerLoss("a3", "b3")
+		})
+	}
+}
+
+// A remote node with two power supplies needs a level, or a warning that it has none.
+func TestLevelChoiceCoversRemoteNode(t *testing.T) {
+	for title, target := range map[string]string{"control": "pattern:.*", "no target": ""} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, strings.ReplaceAll(powerStrip("a", "a", 3)+powerStrip("b", "b", 3),
+				"node3:3", `"node1:1;node2:2;node3:3;node4:4"`)+"fencing_topology "+target+" a,b")
+			c.moveServiceToRemoteNode()
+			c.loadConfig(1, "location spare svc 150: node1\n"+
+				"primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=2s timeout=5s op start timeout=5s")
+			c.awaitIdle(1)
+			t.Log(c.run(1, "crm configure show fencing_topology"))
+			if out, _ := c.try(1, "crm_verify -LV"); strings.Contains(out, "level") {
+				t.Log(out)
+				return
+			}
+			c.signalProcesses(4, "", syscall.SIGKILL)
+			c.checkRecoveryFollowsPowerLoss("a4", "b4")
+		})
+	}
+}
+
+// A heuristic switches nothing, so its success alone must not count. Node3 has neither a level nor a power switch.
+func TestLevelChoiceNeedsMoreThanHeuristic(t *testing.T) {
+	for title, params := range map[string]string{"control": ` pcmk_host_list="node1 node2"`, "no host list": ""} {
+		t.Run(title, func(t *testing.T) {
+			agent, err := os.ReadFile("/usr/sbin/fence_heuristics_ping")
+			if err != nil {
+				t.Skip("the package fence-agents is not installed")
+			}
+			c := outletCluster(t, `primitive a stonith:fence_outlets params unit=a pcmk_host_list="node1 node2"
+primitive ping stonith:fence_heuristics_ping params ping_targets=127.0.0.1 ping_count=10`+params+`
+fencing_topology node1: ping,a node2: ping,a`)
+			c.write("ping", 0o755, "#!/bin/sh\necho 10 packets transmitted, 10 received\n")
+			for n := 1; n <= 3; n++ {
+				c.write(name(n)+"/usr/sbin/fence_heuristics_ping", 0o755, strings.ReplaceAll(string(agent), "/bin/ping", c.path("ping")))
+			}
+			t.Log(c.try(1, "crm_verify -LV"))
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			defer func() { t.Log(c.try(1, "stonith_admin --history node3 -V")) }()
+			c.checkAtMostOneInstance(15 * time.Second)
+		})
+	}
+}
+
+// The ID of a device must not make its result look like an administrator's confirmation.
+func TestLevelChoiceAcceptsAnyDeviceID(t *testing.T) {
+	for _, id := range []string{"manual", "manual_ack"} {
+		t.Run(id, func(t *testing.T) {
+			c := outletCluster(t, powerStrip(id, "a", 3))
+			c.powerOff(3)
+			c.awaitText("outlets.log", "reboot")
+			c.pause(5 * time.Second)
+			if n := strings.Count(c.read("outlets.log"), "\n"); n != 1 {
+				t.Errorf("node3 was rebooted %d times, and the service is active on %v", n, c.activeNodes())
+			}
+		})
+	}
+}
+
+// Undoing a change to the level of node2 must not alter the level that node3 got later.
+func TestLevelChoiceSurvivesUndoForAnotherNode(t *testing.T) {
+	const later = "fencing_topology node3: a,b node2: a,b"
+	for title, addLevel := range map[string]func(*cluster){
+		"control": func(c *cluster) { c.loadConfig(1, later) },
+		"load replace": func(c *cluster) {
+			c.write("all.crm", 0o644, strings.Replace(c.run(1, "crm configure show"), "node2: a,b", "node3: a,b node2: a,b", 1))
+			c.run(1, "crm -F configure load replace "+c.path("all.crm"))
+		},
+		"delete and define": func(c *cluster) {
+			c.run(1, "crm configure delete fencing_topology")
+			c.run(1, "crm configure "+later)
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			strips := strings.ReplaceAll(powerStrip("a", "a", 3)+powerStrip("b", "b", 3), "node3:3", `"node2:2;node3:3"`)
+			c := outletCluster(t, strips+"fencing_topology node2: a")
+			c.loadConfig(1, "fencing_topology node2: a,b")
+			epoch := regexp.MustCompile(` epoch="(\d+)"`).FindStringSubmatch(c.run(1, "cibadmin -Q"))[1]
+			addLevel(c)
+			t.Log(c.try(1, "cib undo 0."+epoch)) // A refusal would be safe too.
+			t.Log(c.run(1, "crm configure show fencing_topology"))
+			c.awaitIdle(1)
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.checkRecoveryFollowsPowerLoss("a3", "b3")
+		})
+	}
+}
