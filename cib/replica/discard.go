@@ -30,6 +30,8 @@ func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 		return true
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
+	case own.Term != (term{}) && chosen.Record.Term == (term{}) && chosen.Version.AdminEpoch > version.AdminEpoch:
+		return true // a document that has never had quorum overrides this one
 	case own.Last.Count > 0:
 		return true // this document has changes that the chosen one is not known to include
 	}

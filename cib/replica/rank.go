@@ -65,12 +65,13 @@ func (s statements) rank(members []messaging.MemberID) choice {
 //
 // There are two exceptions. The first is that this document was taken over from an older release or another program
 // at a later version than the other document, so it may contain writes that were acknowledged back then. If the other
-// document has been written with quorum, its present version counts. The second is that an administrator has given this
-// document a higher admin_epoch.
+// document has been written with quorum, or this one has been erased, the other's present version counts. The second is
+// that an administrator has given this document a higher admin_epoch.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
-	protected := other.Record.Inherited // the version up to which the other document may have acknowledged writes
-	if other.Record.lastWriteTerm() != (term{}) {
+	protected := other.Record.Inherited                                          // the version up to which the other document may have acknowledged writes
+	wasErased := s.Version.AdminEpoch > s.Record.inherited(s.Version).AdminEpoch // or its schema was upgraded
+	if other.Record.lastWriteTerm() != (term{}) || wasErased && protected != (cib.Version{}) {
 		protected = other.Version
 	}
 	otherIsInUse := other.Configured && other.Record.Term != (term{}) && protected != (cib.Version{})

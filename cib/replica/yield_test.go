@@ -17,9 +17,10 @@ func TestErasedDocumentWithoutQuorumYields(t *testing.T) {
 		erased, cluster record
 		yields          bool
 	}{
-		"new disk":   {record{ID: createdPrefix + "new"}, inherited, true},
-		"older dump": {record{Inherited: cib.Version{Epoch: 5}}, created, true},
-		"newer dump": {record{Inherited: cib.Version{Epoch: 50}}, created, false},
+		"new disk":    {record{ID: createdPrefix + "new"}, inherited, true},
+		"older dump":  {record{Inherited: cib.Version{Epoch: 5}}, created, true},
+		"recent dump": {record{Inherited: cib.Version{Epoch: 10}}, inherited, true},
+		"newer dump":  {record{Inherited: cib.Version{Epoch: 50}}, created, false},
 	} {
 		erased := statement{Record: c.erased, Version: cib.Version{AdminEpoch: 1, Epoch: 51}}
 		if got := erased.yieldsTo(statement{Record: c.cluster, Version: cib.Version{Epoch: 10}, Configured: true}); got != c.yields {
