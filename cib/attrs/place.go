@@ -271,8 +271,9 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		set = SetForNewPair(root, p.owner(root), set.Tag, document.ID(set), p.Name, p.Scope == ScopeNodes || p.Scope == ScopeUtilization)
 	}
 	if id == "" && p.Scope == ScopeCrmConfig {
-		// If the set has the option under a newer name, rename that nvpair. A second one would have no effect.
-		id = document.ID(options.Overriding(document.ChildWith(p.owner(root), set.Tag, "id", document.ID(set)), p.Name))
+		// If the set has the option under another name, rename that nvpair. One of two nvpairs would have no effect until
+		// the other is deleted.
+		id = document.ID(options.Synonym(document.ChildWith(p.owner(root), set.Tag, "id", document.ID(set)), p.Name))
 	}
 	if id == "" {
 		id = SanitizeID(document.ID(set) + "-" + p.Name)

@@ -122,6 +122,8 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		return Timer{}, nil
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
+	case wait > 0 && nv == nil && next.Deleted && !e.Pending:
+		return Timer{}, nil // nothing has to be deleted, and a timer would shorten the delay of the next update
 	case wait > 0 && (had || t.hasRoom()): // if the table is full, write without dampening
 		next.Pending = true
 		t.put(next)

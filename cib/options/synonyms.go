@@ -24,8 +24,21 @@ func newerNames(name string) []string {
 
 // Overriding returns an nvpair of a set of cluster options that sets the named option under a newer name, or nil.
 func Overriding(set *etree.Element, name string) *etree.Element {
-	for _, newer := range newerNames(name) {
-		if pair := document.ChildWith(set, "nvpair", "name", newer); pair != nil && set.Tag == "cluster_property_set" {
+	if pair := Synonym(set, name); slices.Contains(newerNames(name), document.Get(pair, "name")) {
+		return pair
+	}
+	return nil
+}
+
+// Synonym returns an nvpair of a set of cluster options that sets the named option under any other name, or nil. If
+// there are several, it returns the one that takes precedence.
+func Synonym(set *etree.Element, name string) *etree.Element {
+	o, known := Lookup(OfCluster, name)
+	if !known {
+		return nil
+	}
+	for _, other := range o.allSpellings {
+		if pair := document.ChildWith(set, "nvpair", "name", other); pair != nil && other != name && set.Tag == "cluster_property_set" {
 			return pair
 		}
 	}

@@ -124,6 +124,9 @@ func (c *Config) statePair(nv *etree.Element, value string) {
 	}
 	c.stateAttr(nv, "value", value)
 	c.noteOverridden(nv.Parent(), document.Get(nv, "name"), value)
+	if other := options.Overriding(nv.Parent(), document.Get(nv, "name")); other != nil {
+		c.note("%s sets the same option and takes precedence; delete it", document.Get(other, "name"))
+	}
 }
 
 // noteOverridden adds a note for the user if a name-value pair in the given attribute set has no effect because

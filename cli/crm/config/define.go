@@ -41,11 +41,11 @@ func (c *Config) Define(list []string) error {
 	return nil
 }
 
-// dropOverriding removes the nvpairs of an existing set that would override the typed options under their newer names.
-func (c *Config) dropOverriding(set, typed *etree.Element) {
+// dropSynonyms removes the nvpairs of an existing set that have the typed options under other names.
+func (c *Config) dropSynonyms(set, typed *etree.Element) {
 	for nv := range document.Children(typed, "nvpair") {
 		name := document.Get(nv, "name")
-		if other := options.Overriding(set, name); other != nil && options.Overriding(typed, name) == nil {
+		if other := options.Synonym(set, name); other != nil && options.Synonym(typed, name) == nil {
 			c.note("%s replaces %s, which is the same option", name, document.Get(other, "name"))
 			set.RemoveChild(other)
 		}
@@ -60,7 +60,7 @@ func (c *Config) create(o grammar.Object) error {
 	exists = exists && (old.Kind.Name != "node" || old.ID == o.ID && document.Get(old.Element, "type") != "remote")
 	switch {
 	case exists && isOptions(o) && old.Kind == o.Kind:
-		c.dropOverriding(old.Element, o.Element)
+		c.dropSynonyms(old.Element, o.Element)
 		c.mergePairs(old.Element, o.Element)
 		return nil
 	case exists && isOptions(o):
