@@ -147,6 +147,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	// unless the node is being fenced.
 	fencing := s.fencingOf(n)
 	awaitsReport := n.HistoryLost(s.c) && (fencing == nil || !fencing.belongsInGraph())
+	needed := s.neededByConnections(needs)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
@@ -155,8 +156,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
 			if !allowed && (unfenced || awaitsReport) {
-				// The node has lost its transient attributes, which may have allowed the resource there.
-				allowed = r.isPlacedByAttributes() && !s.precedesConnection(r, needs)
+				allowed = r.mayHaveBeenAllowedOn(n) && !needed[r]
 			}
 			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && (unfenced || awaitsReport) {
 				hidden = append(hidden, r)
@@ -166,17 +166,54 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	return hidden
 }
 
-// isPlacedByAttributes reports whether node attributes decide where r or one of its ancestors may run or be probed.
-func (r *rsc) isPlacedByAttributes() bool {
-	return r != nil && (slices.ContainsFunc(r.locations, func(l *location) bool { return l.usesAttributes }) || r.parent.isPlacedByAttributes())
+// mayHaveBeenAllowedOn reports whether r could run on a node before the status section was lost. Its present score
+// does not tell, because that also depends on transient attributes and on the placement of other resources.
+func (r *rsc) mayHaveBeenAllowedOn(n *node) bool {
+	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
+	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
+	for x := r; x != nil; x = x.parent {
+		for _, l := range x.locations {
+			if l.alwaysBans(n) {
+				return false
+			}
+			isAdmitted = isAdmitted || l.usesAttributes && (!isExclusive || l.probe == status.ProbeExclusive)
+		}
+	}
+	return isAdmitted
 }
 
-// precedesConnection reports whether the connection to any remote or guest node needs r. Two nodes that each held
-// back the other's prerequisite would never be connected.
-func (s *scheduler) precedesConnection(r *rsc, needs requirements) bool {
-	return slices.ContainsFunc(s.nodes, func(n *node) bool {
-		return n.Connection != nil && slices.Contains(needs.of(s.of[n.Connection]), r)
-	})
+// alwaysBans reports whether a constraint keeps its resource off a node, whatever the node's attributes are.
+func (l *location) alwaysBans(n *node) bool {
+	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
+}
+
+// neededByConnections returns the resources without which the connection to some remote node cannot start, because of
+// mandatory orders and colocations. If they waited for the report of a node, that node might never be connected.
+func (s *scheduler) neededByConnections(needs requirements) map[*rsc]bool {
+	needed := map[*rsc]bool{}
+	var add func(r *rsc)
+	add = func(r *rsc) {
+		if needed[r] {
+			return
+		}
+		needed[r] = true
+		for _, other := range slices.Concat(needs.of(r), r.children) {
+			add(other)
+		}
+		for x := r; x != nil; x = x.parent {
+			for _, c := range x.thisWith {
+				if c.score >= infinity {
+					add(c.primary)
+				}
+			}
+		}
+	}
+	for _, n := range s.nodes {
+		if n.IsRemote() && n.Connection != nil {
+			add(s.of[n.Connection])
+		}
+	}
+	return needed
 }
 
 // conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
