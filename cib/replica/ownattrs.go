@@ -369,6 +369,12 @@ func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 		case c.hasTerms() && l.Member.Node != c.node:
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
+		// Write the member's remaining dampened values now. Later they could undo the erasure of its attributes.
+		for _, e := range c.table.Waiting("") {
+			if e.NodeID == fmt.Sprint(l.Member.Node) && l.Member.Node != c.node {
+				c.send(message{Kind: kindFlush, Name: e.Name})
+			}
+		}
 	}
 }
 
