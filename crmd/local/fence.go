@@ -134,8 +134,8 @@ func (l *Node) runDelayed() {
 			if d.unfences() {
 				// The other nodes may count the timeout from when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
-			} else if d.action.Device.Unfences {
-				l.cutOffTargets[run.ID] = run.Target
+			} else if run.Action != "on" {
+				l.running[run.ID] = d.action
 			}
 			run.Delay = 0
 			l.Emit(d.action)
@@ -226,13 +226,20 @@ func (l *Node) runDeferred() {
 
 // FenceRan sends the result of running a device to the group.
 func (l *Node) FenceRan(id, op string, err error) {
-	ran := &wire.FenceRan{ID: id, Op: op, OK: err == nil}
+	ran, a := &wire.FenceRan{ID: id, Op: op}, l.running[id]
+	delete(l.running, id)
+	if err == nil && a.Device.Unfences {
+		ran.CutOff = a.Run.Target
+	}
+	isEdited := func(d fencing.Device) bool { return d.ID == a.Device.ID && d.Digest() != a.Device.Digest() }
+	if err == nil && l.Root != nil && slices.ContainsFunc(l.Devices(l.Cfg.Name), isEdited) {
+		// The edit may have corrected the outlet. A later DC would not know which parameters the agent had.
+		err = errors.New("device " + a.Device.ID + " was changed while its agent ran")
+	}
+	ran.OK = err == nil
 	if err != nil {
 		ran.Why, ran.Cause = err.Error(), string(fencing.CauseOf(err))
-	} else {
-		ran.CutOff = l.cutOffTargets[id]
 	}
-	delete(l.cutOffTargets, id)
 	l.Fences.EndOwn(id, ran.OK)
 	l.Send(&wire.Message{FenceRan: ran})
 }

@@ -23,6 +23,12 @@ import (
 
 // invoke executes an action that the DC has ordered.
 func (l *machine) invoke(m *wire.Invoke) {
+	if !l.holdReload(m) {
+		l.invokeNow(m)
+	}
+}
+
+func (l *machine) invokeNow(m *wire.Invoke) {
 	switch a := l.underRunningName(&m.Action); {
 	case a.Primitive == nil:
 		l.ack(m.Key, "the action names no resource", cib.Version{})
@@ -38,10 +44,6 @@ func (l *machine) invoke(m *wire.Invoke) {
 		op := history.Operation(a, m.Key)
 		if l.precedesProbe(op) {
 			l.ack(m.Key, "the resource has to be probed first", cib.Version{})
-			return
-		}
-		if l.postponeReload(op) {
-			l.ack(m.Key, "the agent may have been upgraded, so the change may need a restart", cib.Version{})
 			return
 		}
 		if l.needsRestart(op) {
@@ -293,6 +295,7 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	l.unacknowledged[op.UserData] = false
 	if op.Interval == 0 && op.Action != "notify" {
 		l.unfinishedOps[op.UserData] = op
+		l.dropReload(op.Resource, "another operation has overtaken the reload")
 	}
 	t := l.NextToken()
 	l.answers[t] = func(err error, call int) {

@@ -51,6 +51,7 @@ type machine struct {
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
+	reloads map[string]heldReload // by resource
 
 	leaving bool
 	// handedOver is set when another node has taken over writing this machine's history. This node
@@ -74,8 +75,6 @@ type agent struct {
 	text    string            // the XML of meta, or "" if the last request failed
 	meta    *history.Metadata // nil until the executor has answered
 	held    []lrmd.Result     // results that wait for the metadata
-	// postponed holds the parameters of each resource's latest postponed reload; see [machine.postponeReload].
-	postponed map[string]map[string]string
 }
 
 func newMachine(c *view.Cluster, uuid, name string) *machine {
@@ -91,6 +90,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		answers:     map[step.Token]func(error, int){},
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
+		reloads:     map[string]heldReload{},
 
 		mayLackDisks: func(string) bool { return false },
 	}

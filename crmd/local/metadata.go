@@ -8,8 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/messaging"
 )
 
 // An agent's metadata decides whether a changed parameter needs a restart or only a reload. A wrong reload would leave
@@ -35,22 +39,54 @@ func (l *machine) askForMetadata(name lrmd.Agent) {
 	}
 }
 
-// postponeReload reports whether a reload has to wait for its agent's metadata. The method requests the metadata again,
-// once for each reload.
-func (l *machine) postponeReload(op lrmd.Op) bool {
-	if !op.IsReload() || op.Agent.Class != "ocf" || op.Agent.IsConnection() {
+// A heldReload is the DC's order of a reload that waits for its agent's metadata.
+type heldReload struct {
+	order *wire.Invoke
+	from  messaging.MemberID
+	agent lrmd.Agent
+}
+
+// holdReload requests the metadata for an order if it is a reload, and reports whether the order now waits for it.
+func (l *machine) holdReload(m *wire.Invoke) bool {
+	if m.Action.Primitive == nil || !(lrmd.Op{Action: m.Action.Operation}).IsReload() {
 		return false
 	}
-	a, params := l.agent(op.Agent), lrmd.InstanceParams(op.Params)
-	if checked, ok := a.postponed[op.Resource]; ok && maps.Equal(checked, params) && a.meta != nil {
-		if !a.asked {
-			delete(a.postponed, op.Resource)
-		}
-		return a.asked
+	op := history.Operation(l.underRunningName(&m.Action), m.Key)
+	if op.Agent.Class != "ocf" || op.Agent.IsConnection() {
+		return false
 	}
-	a.postponed[op.Resource] = params
+	l.dropReload(op.Resource, "a later reload has replaced this one")
+	l.reloads[op.Resource] = heldReload{m, l.DC, op.Agent}
 	l.askForMetadata(op.Agent)
 	return true
+}
+
+// dropReload tells the DC that a resource's held reload will not run. It does nothing if there is none.
+func (l *machine) dropReload(rsc, why string) {
+	if held, ok := l.reloads[rsc]; ok {
+		delete(l.reloads, rsc)
+		l.ack(held.order.Key, why, cib.Version{})
+	}
+}
+
+// GotMetadata handles the metadata of an agent on this node, which is XML text.
+func (l *Node) GotMetadata(name lrmd.Agent, text string, err error) {
+	l.storeMetadata(name, text, err)
+	l.resumeReloads(l.machine, name)
+}
+
+// resumeReloads runs or refuses the reloads that have waited for an agent's metadata.
+func (l *Node) resumeReloads(m *machine, name lrmd.Agent) {
+	for _, rsc := range slices.Sorted(maps.Keys(m.reloads)) {
+		switch held := m.reloads[rsc]; {
+		case held.agent != name:
+		case !l.obeys(held.from) || l.conflictsWithSelfStop(&held.order.Action):
+			m.dropReload(rsc, "the order has lapsed while the agent's metadata was read")
+		default:
+			delete(m.reloads, rsc)
+			m.invokeNow(held.order)
+		}
+	}
 }
 
 // needsRestart reports whether op is a reload that may not apply its change. The DC may have planned it before the CIB
@@ -81,7 +117,7 @@ func (l *machine) requestMetadataOfRestored() {
 func (l *machine) agent(name lrmd.Agent) *agent {
 	a := l.agents[name]
 	if a == nil {
-		a = &agent{postponed: map[string]map[string]string{}}
+		a = &agent{}
 		l.agents[name] = a
 	}
 	return a

@@ -9,7 +9,9 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 var upgradedAgent = strings.Replace(reloadingAgent, "<parameters>", `<parameters><parameter name="port"/>`, 1)
@@ -36,33 +38,36 @@ func TestStartRecordsParametersOfUpgradedAgent(t *testing.T) {
 	}
 }
 
-func TestEveryReloadWaitsForMetadata(t *testing.T) {
-	withoutReload := strings.ReplaceAll(reloadingAgent, `"reload-agent"`, `"notify"`)
-	for text, needsRestart := range map[string]bool{reloadingAgent: false, upgradedAgent: true, withoutReload: true} {
-		l := nodeRunning(t, orderedConfig)
-		start, reload := opOfFS("start", 1, 0), opOfFS("reload-agent", 2, 0)
+func TestReloadWaitsForItsOwnMetadata(t *testing.T) {
+	nothing := func(*Node) {}
+	for title, c := range map[string]struct {
+		metadata  string
+		meanwhile func(*Node)
+		runs      bool
+	}{
+		"same agent":    {reloadingAgent, nothing, true},
+		"new parameter": {upgradedAgent, nothing, false},
+		"no reloads":    {strings.ReplaceAll(reloadingAgent, `"reload-agent"`, `"notify"`), nothing, false},
+		"new DC":        {reloadingAgent, func(l *Node) { l.DC.Node++ }, false},
+		"stop":          {reloadingAgent, func(l *Node) { orderAction(l, "stop", "fs") }, false},
+	} {
+		l, start := joinedNode(t, orderedConfig), opOfFS("start", 1, 0)
+		l.Quorum.Quorate = true
 		l.recordPending(start)
-		answerMetadata(l, reloadingAgent)
+		l.GotMetadata(start.Agent, reloadingAgent, nil)
 		l.LRMResult(lrmd.Result{Op: start, CallID: 1})
-		reload.Params = map[string]string{"level": "2"}
-		if !l.postponeReload(reload) {
-			t.Error("the change of a reloadable parameter relied on the earlier metadata")
+		l.OnInvoke(l.DC, &wire.Invoke{To: l.Cfg.Self, Key: opOfFS("reload-agent", 2, 0).UserData, Action: graph.Action{
+			Kind: graph.RscOp, Operation: "reload-agent", OnNode: l.name,
+			Primitive:  &graph.Primitive{ID: "fs", Class: start.Agent.Class, Provider: start.Agent.Provider, Type: start.Agent.Type},
+			Attributes: []graph.Attr{{Name: "port", Value: "8080"}},
+		}})
+		if len(takeRequests(l)) > 0 {
+			t.Errorf("%s: the reload did not wait for the metadata", title)
 		}
-		reload.Params["port"] = "8080"
-		for range 2 {
-			if !l.postponeReload(reload) {
-				t.Error("the reload did not wait for the metadata")
-			}
-		}
-		answerMetadata(l, text)
-		if l.postponeReload(reload) {
-			t.Error("the reload still waits")
-		}
-		if got := l.needsRestart(reload); got != needsRestart {
-			t.Errorf("the reload is refused: %t, want %t", got, needsRestart)
-		}
-		if !needsRestart && !l.postponeReload(reload) {
-			t.Error("a later reload relied on the same check")
+		c.meanwhile(l)
+		l.GotMetadata(start.Agent, c.metadata, nil)
+		if got := len(takeRequests(l)) > 0; got != c.runs {
+			t.Errorf("%s: the reload runs: %t, want %t", title, got, c.runs)
 		}
 	}
 }

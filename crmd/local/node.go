@@ -27,15 +27,15 @@ type Node struct {
 
 	untrackedTimerSet bool // see [Node.dropUntrackedSoon]
 
-	early         []deferredRun
-	delayed       []delayedRun
-	cutOffTargets map[string]string // the nodes being fenced from storage or the network, by run ID
-	access        accessCheck
-	prover        deviceChecker
-	watchdog      watchdog
-	lease         lease
-	mailbox       sbdState
-	records       selfFencing
+	early    []deferredRun
+	delayed  []delayedRun
+	running  map[string]step.RunFence // the fence agents that are switching or cutting a node off, by run ID
+	access   accessCheck
+	prover   deviceChecker
+	watchdog watchdog
+	lease    lease
+	mailbox  sbdState
+	records  selfFencing
 
 	cibCheck       cibCheck
 	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB
@@ -63,7 +63,7 @@ type Node struct {
 
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]step.RunFence{}}
 	l.handovers = map[string]handover{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this

@@ -27,7 +27,7 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	if m.To != l.Cfg.Self {
 		return
 	}
-	if from != l.DC || l.joined == 0 || l.leaving || l.alone {
+	if !l.obeys(from) {
 		l.Log(step.Warn, "refused an action because this node does not currently accept the sender as its DC",
 			"key", m.Action.OperationKey, "from", from.Node)
 		// Answer at once, so that the sender does not have to wait for the action to time out.
@@ -58,6 +58,11 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	default:
 		r.invoke(m)
 	}
+}
+
+// obeys reports whether this node accepts the orders of a member.
+func (l *Node) obeys(from messaging.MemberID) bool {
+	return from == l.DC && l.joined != 0 && !l.leaving && !l.alone
 }
 
 // whyNotActivate returns why this node must not start or promote a resource now. It returns "" if the node may, and for

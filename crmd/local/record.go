@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// GotMetadata handles an agent's metadata, which is XML text.
-func (l *machine) GotMetadata(name lrmd.Agent, text string, err error) {
+// storeMetadata handles an agent's metadata, which is XML text.
+func (l *machine) storeMetadata(name lrmd.Agent, text string, err error) {
 	a := l.agent(name)
 	isRepeated := a.asked && err == nil && text != "" && text == a.text
 	a.asked = false

@@ -159,7 +159,8 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	case step.LRMResult:
 		r.LRMResult(ev.Result)
 	case step.GotMetadata:
-		r.GotMetadata(ev.Agent, ev.Text, ev.Err)
+		r.storeMetadata(ev.Agent, ev.Text, ev.Err)
+		l.resumeReloads(r.machine, ev.Agent)
 	case step.RemoteSilent:
 		l.Log(step.Warn, "a remote node does not answer; reconnecting", "node", r.name, "silent", ev.For)
 		l.setSilenceTimer(r, ev.For)
@@ -262,6 +263,9 @@ func (l *Node) detach(r *remote, why string) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.accepted)) {
 		r.LRMResult(l.interruptedResult(r, r.accepted[key], err))
+	}
+	for _, rsc := range slices.Sorted(maps.Keys(r.reloads)) {
+		r.dropReload(rsc, err.Error())
 	}
 	for _, m := range r.waiting {
 		l.ack(m.Key, err.Error(), cib.Version{})
