@@ -58,19 +58,48 @@ func overwrite(path, text string) error {
 	return err
 }
 
+// recordedDeadline reads deadlineFile. The deadline is 0 if there is no valid, recent record.
+func (g *Guard) recordedDeadline() (due time.Duration, c claims) {
+	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if this fails, so does the parsing
+	fields, _ := fmt.Sscanf(string(text), "%d %d %d %d",
+		&due, &c[controllerUser].timeout, &c[controllerUser].deadline, &c[sbdUser].deadline)
+	if fields < 2 || due <= 0 || g.Clock.Now() > due+maxOverdue {
+		return 0, claims{}
+	}
+	return due, c
+}
+
+// AwaitReset waits for the deadline of a watchdog that an executor has left armed, and then resets the machine. It
+// returns at once if the watchdog is not armed, and as soon as an executor feeds or disarms it. It needs only the
+// fields Paths, Clock, Log and End.
+func (g *Guard) AwaitReset() error {
+	const poll = 50 * time.Millisecond
+	due, _ := g.recordedDeadline()
+	if due == 0 {
+		return nil
+	}
+	g.Log.Warn("the watchdog is still armed; this machine will be reset unless lrmd feeds it", "within", max(due-g.Clock.Now(), 0))
+	for {
+		isDue := g.Clock.Now() > due+deviceHeadStart
+		if latest, _ := g.recordedDeadline(); latest != due {
+			return nil
+		}
+		if isDue {
+			return g.End(sbd.Reset)
+		}
+		<-g.Clock.NewTimer(poll).C()
+	}
+}
+
 // inheritDeadline takes over the watchdog deadline that the previous executor recorded. It starts a timer
 // that resets the machine at that deadline, unless the watchdog is fed or disarmed first. The returned
 // function must be called when the executor exits.
 func (g *Guard) inheritDeadline() (exit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	text, _ := os.ReadFile(g.Paths.Abs(deadlineFile)) // if this fails, so does the parsing
-	var due time.Duration
-	var old claims
-	fields, _ := fmt.Sscanf(string(text), "%d %d %d %d",
-		&due, &old[controllerUser].timeout, &old[controllerUser].deadline, &old[sbdUser].deadline)
+	due, old := g.recordedDeadline()
 	now := g.Clock.Now()
-	if fields < 2 || due <= 0 || now > due+maxOverdue {
+	if due == 0 {
 		return g.closeWatchdog
 	}
 	if _, err := os.Stat(g.Paths.Abs(stateFile)); old[controllerUser].timeout == 0 && errors.Is(err, fs.ErrNotExist) {

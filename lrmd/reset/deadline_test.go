@@ -92,3 +92,30 @@ func TestExitingExecutorSetsWatchdogTimeoutToRemainingTime(t *testing.T) {
 		}
 	})
 }
+
+func TestShutdownWaitsForPendingReset(t *testing.T) {
+	for name, tc := range map[string]struct {
+		meanwhile func(*Guard)
+		resets    bool
+	}{
+		"abandoned": {func(*Guard) {}, true},
+		"fed":       {func(g *Guard) { g.Feed(5 * time.Second) }, false},
+		"disarmed":  {func(g *Guard) { g.Feed(0) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, func(m *machine) {
+				m.Vouch(lrmd.Standing{Left: true})
+				m.restartWithoutDisks(0)
+				m.Watchdog = func(time.Duration) (string, error) { return "fake", nil }
+				m.Feed(5 * time.Second)
+				time.AfterFunc(time.Second, func() { tc.meanwhile(m.Guard) })
+				began, wasReset := time.Now(), false
+				waiter := &Guard{Paths: m.tree, Clock: m.Clock, Log: m.Log, End: func(sbd.Message) error { wasReset = true; return nil }}
+				m.must(waiter.AwaitReset())
+				if waited := time.Since(began); wasReset != tc.resets || wasReset && waited.Round(time.Second) != 5*time.Second {
+					t.Errorf("after %v, the machine was reset: %t, want %t", waited, wasReset, tc.resets)
+				}
+			})
+		})
+	}
+}

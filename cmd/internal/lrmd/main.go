@@ -33,7 +33,12 @@ func Main() {
 
 func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	grace := fs.Duration("grace", 10*time.Second, "how long to wait for running operations at shutdown")
+	awaitReset := fs.Bool("await-reset", false, "run no agents; if the watchdog was left armed, reset the machine when it is due")
 	return func(ctx context.Context, env *daemon.Env) error {
+		if *awaitReset {
+			dog := &reset.Watchdog{Root: env.Paths.Root}
+			return (&reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, End: dog.End}).AwaitReset()
+		}
 		// Create the directory before setting the umask, because other users need to
 		// reach the sockets in it.
 		if err := os.MkdirAll(env.Paths.RunDir(), 0o755); err != nil {
