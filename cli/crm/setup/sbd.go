@@ -26,6 +26,7 @@ setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
 [ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or the softdog module, or specify another device with -w"
 [ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is already set to $has: change it in $f while the cluster is stopped"
+[ -n "$has" ] || [ ! -e "$QUORATE_ROOT/run/quorate-sbd.json" ] || fail "the watchdog is armed for the disks of an earlier setup: run systemctl restart pacemaker on one node at a time"
 if [ -e "$QUORATE_ROOT/run/quorate-watchdog-deadline" ]; then
 	old=$(setting WATCHDOG_DEVICE)
 	[ "$dog" = "${old:-/dev/watchdog}" ] || fail "the watchdog ${old:-/dev/watchdog} is armed: change WATCHDOG_DEVICE in $f, and run systemctl restart pacemaker on one node at a time"
@@ -41,7 +42,12 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
 	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
-	restartLRM    = "\nsystemctl daemon-reload\nsystemctl restart quorate-lrmd.service"
+	// checkUnwatched fails if lrmd has resumed watching SBD disks that are not configured.
+	checkUnwatched = `
+if [ -e "$QUORATE_ROOT/run/quorate-sbd.json" ] && ! grep -qs ^SBD_DEVICE= "$f"; then
+	echo "lrmd still watches the SBD disks: run systemctl restart pacemaker before you remove them" >&2; exit 1
+fi`
+	restartLRM = "\nsystemctl daemon-reload\nsystemctl restart quorate-lrmd.service"
 )
 
 // SetSBD returns a plan that enables SBD on all nodes. If no disks are given, SBD uses only the
@@ -82,7 +88,7 @@ func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) 
 		plan = append(plan, Step{
 			what: "set " + strings.Join(lines, " ") + " in /etc/default/quorate, and restart lrmd", nodes: r.hosts,
 			do:   c.command(remote.Script(setVariables+restartLRM, c.stamp(), strings.Join(lines, "\n"))...),
-			undo: c.command(remote.Script(unsetVariables+restartLRM, c.stamp())...),
+			undo: c.command(remote.Script(unsetVariables+restartLRM+checkUnwatched, c.stamp())...),
 		})
 	}
 	if list == "" {

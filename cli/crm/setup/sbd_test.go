@@ -30,6 +30,7 @@ func TestSBDSetupDoesNotRiskWatchdogReset(t *testing.T) {
 		"new disks":           {map[string]string{settings: software, deadline: armed}, "", "/a", true},
 		"disks not yet used":  {map[string]string{settings: withDisk, deadline: armed}, "", "/a", true},
 		"same disks":          {map[string]string{settings: withDisk, deadline: armed, state: "{}"}, "", "/a", false},
+		"undone setup":        {map[string]string{settings: software, deadline: armed, state: "{}"}, "", "/a", true},
 		"other watchdog":      {map[string]string{settings: "", deadline: armed}, "software", "", true},
 		"same watchdog":       {map[string]string{settings: software, deadline: armed}, "software", "", false},
 		"no watchdog changes": {map[string]string{settings: software, deadline: armed}, "", "", false},
