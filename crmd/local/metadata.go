@@ -4,16 +4,11 @@
 package local
 
 import (
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
-	"github.com/quorate/quorate/messaging"
 )
 
 // An agent's metadata decides whether a changed parameter needs a restart or only a reload. A wrong reload would leave
@@ -36,56 +31,6 @@ func (l *machine) askForMetadata(name lrmd.Agent) {
 	if a := l.agent(name); name.Class == "ocf" && !a.asked {
 		a.asked, a.askedAt = true, l.Now.Mono
 		l.Emit(step.Metadata{On: l.on, Agent: name})
-	}
-}
-
-// A heldReload is the DC's order of a reload that waits for its agent's metadata.
-type heldReload struct {
-	order *wire.Invoke
-	from  messaging.MemberID
-	agent lrmd.Agent
-}
-
-// holdReload requests the metadata for an order if it is a reload, and reports whether the order now waits for it.
-func (l *machine) holdReload(m *wire.Invoke) bool {
-	if m.Action.Primitive == nil || !(lrmd.Op{Action: m.Action.Operation}).IsReload() {
-		return false
-	}
-	op := history.Operation(l.underRunningName(&m.Action), m.Key)
-	if op.Agent.Class != "ocf" || op.Agent.IsConnection() {
-		return false
-	}
-	l.dropReload(op.Resource, "a later reload has replaced this one")
-	l.reloads[op.Resource] = heldReload{m, l.DC, op.Agent}
-	l.askForMetadata(op.Agent)
-	return true
-}
-
-// dropReload tells the DC that a resource's held reload will not run. It does nothing if there is none.
-func (l *machine) dropReload(rsc, why string) {
-	if held, ok := l.reloads[rsc]; ok {
-		delete(l.reloads, rsc)
-		l.ack(held.order.Key, why, cib.Version{})
-	}
-}
-
-// GotMetadata handles the metadata of an agent on this node, which is XML text.
-func (l *Node) GotMetadata(name lrmd.Agent, text string, err error) {
-	l.storeMetadata(name, text, err)
-	l.resumeReloads(l.machine, name)
-}
-
-// resumeReloads runs or refuses the reloads that have waited for an agent's metadata.
-func (l *Node) resumeReloads(m *machine, name lrmd.Agent) {
-	for _, rsc := range slices.Sorted(maps.Keys(m.reloads)) {
-		switch held := m.reloads[rsc]; {
-		case held.agent != name:
-		case !l.obeys(held.from) || l.conflictsWithSelfStop(&held.order.Action):
-			m.dropReload(rsc, "the order has lapsed while the agent's metadata was read")
-		default:
-			delete(m.reloads, rsc)
-			m.invokeNow(held.order)
-		}
 	}
 }
 

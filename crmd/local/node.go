@@ -163,6 +163,11 @@ func (l *Node) Ready() bool { return l.ready }
 // Joined reports whether the DC has accepted this node.
 func (l *Node) Joined() bool { return l.joined > 0 }
 
+// obeys reports whether this node accepts the orders of a member.
+func (l *Node) obeys(from messaging.MemberID) bool {
+	return from == l.DC && l.Joined() && !l.leaving && !l.alone
+}
+
 // Left reports whether this node has begun to leave the controller group.
 func (l *Node) Left() bool { return l.leaving }
 

@@ -60,11 +60,6 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 }
 
-// obeys reports whether this node accepts the orders of a member.
-func (l *Node) obeys(from messaging.MemberID) bool {
-	return from == l.DC && l.joined != 0 && !l.leaving && !l.alone
-}
-
 // whyNotActivate returns why this node must not start or promote a resource now. It returns "" if the node may, and for
 // other actions.
 func (l *Node) whyNotActivate(a *graph.Action) string {

@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// GotMetadata handles the metadata of an agent on this node, which is XML text.
+func (l *Node) GotMetadata(name lrmd.Agent, text string, err error) {
+	l.storeMetadata(name, text, err)
+	l.resumeReloads(l.machine, name)
+}
+
+// resumeReloads runs or refuses the reloads that have waited for an agent's metadata.
+func (l *Node) resumeReloads(m *machine, name lrmd.Agent) {
+	for _, rsc := range slices.Sorted(maps.Keys(m.reloads)) {
+		switch held := m.reloads[rsc]; {
+		case held.agent != name:
+		case !l.obeys(held.from) || l.conflictsWithSelfStop(&held.order.Action):
+			m.dropReload(rsc, "the order has lapsed while the agent's metadata was read")
+		default:
+			delete(m.reloads, rsc)
+			m.invokeNow(held.order)
+		}
+	}
+}
