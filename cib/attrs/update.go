@@ -122,8 +122,12 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		return Timer{}, nil
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
-	case wait > 0 && nv == nil && next.Deleted && !e.Pending:
-		return Timer{}, nil // nothing has to be deleted, and a timer would shorten the delay of the next update
+	case wait > 0 && nv == nil && next.Deleted && !e.Pending && (had || t.hasRoom()):
+		// Nothing has to be deleted, and a timer would shorten the delay of the next update. The entry keeps the table
+		// equal to that of an older release.
+		next.Pending = true
+		t.put(next)
+		return Timer{}, nil
 	case wait > 0 && (had || t.hasRoom()): // if the table is full, write without dampening
 		next.Pending = true
 		t.put(next)
