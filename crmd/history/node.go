@@ -342,14 +342,18 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 
 // restoreResult adds an operation result to the history. If an old record describes the same execution, restoreResult
 // keeps that record instead of the newly built one. However, the new record wins if only the new one shows the
-// promoted role, because older releases lose the role when they record a reload.
+// promoted role or the parameters of the start, because older releases lose those.
 func (n *Node) restoreResult(res lrmd.Result, old map[string]*etree.Element) {
 	if res.Status == lrmd.StatusCancelled {
 		return
 	}
 	for _, e := range n.Add(res, OriginRefresh, nil) {
 		was := old[document.ID(e)]
-		if was != nil && sameRun(was, e) && (MayBePromoted(was) || !MayBePromoted(e)) {
+		if was == nil || !sameRun(was, e) {
+			continue
+		}
+		knowsMore := MayBePromoted(e) && !MayBePromoted(was) || status.StartedWith(e) != nil && status.StartedWith(was) == nil
+		if !knowsMore {
 			n.resources[res.Op.Resource].Records[document.ID(e)] = document.Clone(was)
 		}
 	}

@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// primaryAgent is a promotable agent whose promoted instance holds the address in its "address" parameter. A change of
+// that parameter needs a restart. The agent logs "twice" if two nodes hold the same address.
+const primaryAgent = `#!/bin/sh
+cd @DIR@
+node=${QUORATE_ROOT##*/} address=$OCF_RESKEY_address
+case $1 in monitor | meta-data) ;; *) echo "$1 $address $node" >>witness.log ;; esac
+case $1 in
+meta-data) echo '<resource-agent name="primary"><version>1.1</version><parameters>
+<parameter name="address"><content type="string"/></parameter></parameters>
+<actions><action name="promote"/><action name="demote"/></actions></resource-agent>' ;;
+start) echo >state-db-$node ;;
+promote) echo >state-$address-$node; [ "$(cat state-$address-* | wc -l)" = 1 ] || echo twice >>witness.log ;;
+demote) rm -f state-$address-$node ;;
+stop) rm -f state-db-$node state-$address-$node ;;
+monitor) [ -e state-$address-$node ] && exit 8; [ -e state-db-$node ] || exit 7 ;;
+esac
+`
+
+const (
+	primaryClone = "primitive db ocf:test:primary params address=A op monitor interval=2s op monitor interval=3s role=Promoted" +
+		" | clone dbs db meta promotable=true;"
+	changeAddress = "crm_resource -r db -p address -v B;"
+)
+
+func promotionScore(node, score string) string {
+	return "crm_attribute -n master-db -l forever -N " + node + " -v " + score + ";"
+}
+
+// The older release has promoted an instance on a remote node. After the upgrade, that instance is demoted and a
+// parameter changes. The instance must not stay promoted after its next promotion and demotion.
+func TestDemotedRemoteInstanceGetsChangeAfterUpgrade(t *testing.T) {
+	t.Parallel()
+	const upgrade, maintenance = "new 1; new 2; new 3;", "crm_attribute -n maintenance-mode -v "
+	for title, tc := range map[string]struct{ layout, upgrade string }{
+		"only this build":         {"nnnn", upgrade},
+		"only the older release":  {"oooo", ""},
+		"remote upgraded first":   {"ooon", upgrade},
+		"remote not yet upgraded": {"oooo", upgrade},
+		"upgraded in maintenance": {"oooo", maintenance + "true;" + upgrade + "new 4;" + maintenance + "false;"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			runReleaseSteps(t, tc.layout, "load REMOTE | "+primaryClone+promotionScore("node4", "10")+tc.upgrade+
+				promotionScore("node2", "20")+changeAddress+promotionScore("node4", "30")+promotionScore("node2", "40")+"pause 3")
+		})
+	}
+}
