@@ -33,7 +33,7 @@ func (l *machine) holdReload(m *wire.Invoke) bool {
 	return true
 }
 
-// dropReload tells the DC that a resource's held reload will not run. It does nothing if there is none.
+// dropReload reports to the DC that a resource's held reload will not run. It does nothing if there is none.
 func (l *machine) dropReload(rsc, why string) {
 	if held, ok := l.reloads[rsc]; ok {
 		delete(l.reloads, rsc)
