@@ -85,15 +85,18 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 		Why:    d.withLocation(d.name),
 		Params: c.fenceParameters(d, plugin, words),
 	}}
-	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(f.Params.Get("hostname")+" "+f.Params.Get("hostlist"), ",", " ")))
+	named := f.Params.Get("hostname") + " " + f.Params.Get("hostlist") + " " + f.Params.Get("nodename")
+	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(named, ",", " ")))
 	for i, t := range targets {
 		targets[i], _, _ = strings.Cut(t, ":") // an entry may have the form NODE:GUEST
 	}
-	if len(targets) == 0 {
+	if len(targets) > 0 {
+		f.Params.Set("pcmk_host_list", strings.Join(targets, " "), "")
+	} else {
+		// Let the plugin list its targets, as in Heartbeat. With a guessed list, it could switch the wrong machine.
 		targets = slices.DeleteFunc(c.Names(), func(n string) bool { return n == from })
 	}
 	f.ID = c.ID(append([]string{"fence"}, targets...)...)
-	f.Params.Set("pcmk_host_list", strings.Join(targets, " "), "")
 	f.Watch(time.Hour, time.Minute)
 	for _, n := range c.Names() {
 		if n != from && (from != "*" || slices.Equal(targets, []string{n})) {
