@@ -96,3 +96,21 @@ func ignoredLevelProblems(c *status.Cluster, devices []Device) []string {
 	slices.Sort(list)
 	return slices.Compact(list)
 }
+
+// rebootInLevelProblems warns about each device that restores the power before the rest of its level has cut it.
+func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
+	var list []string
+	for _, n := range c.Nodes {
+		for _, level := range Levels(c.Root, devices, n.Name) {
+			switches := slices.DeleteFunc(level, func(d Device) bool { return d.isHeuristic() || d.Unfences })
+			for _, d := range switches[:max(len(switches)-1, 0)] {
+				if d.Params["pcmk_off_action"] == "reboot" {
+					list = append(list, d.ID+": with pcmk_off_action=reboot, the devices of its level are never all off, "+
+						"so a node with several power supplies keeps running: remove that parameter")
+				}
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

@@ -12,7 +12,7 @@ import (
 )
 
 // warningsForLevels returns the warnings for a cluster whose nodes all have the given fencing levels. The available devices
-// are "disk" for storage fencing, "power", and "slow", which has a delay.
+// are "disk" for storage fencing, "power", "cycle", which can only reboot, and "slow", which has a delay.
 func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 	t.Helper()
 	var b strings.Builder
@@ -24,6 +24,8 @@ func warningsForLevels(t *testing.T, nodes int, levels ...string) string {
 		<primitive id="power" class="stonith" type="fence_x"/>
 		<primitive id="disk" class="stonith" type="fence_x">
 			<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes></primitive>
+		<primitive id="cycle" class="stonith" type="fence_x">
+			<instance_attributes id="c"><nvpair id="o" name="pcmk_off_action" value="reboot"/></instance_attributes></primitive>
 		<primitive id="slow" class="stonith" type="fence_x">
 			<instance_attributes id="i"><nvpair id="d" name="pcmk_delay_base" value="30s"/></instance_attributes></primitive>
 		</resources><constraints/><fencing-topology>`)
@@ -48,6 +50,8 @@ func TestDangerousFenceDeviceOrderCausesWarning(t *testing.T) {
 		{"delay on the second device", 3, []string{"power,slow"}, ""},
 		{"power after storage with two nodes", 2, []string{"disk", "power"}, "power is tried after disk"},
 		{"power after storage with three nodes", 3, []string{"disk", "power"}, ""},
+		{"reboot before the other supply is off", 3, []string{"cycle,power"}, "cycle: with pcmk_off_action"},
+		{"reboot while the other supply is off", 3, []string{"power,cycle"}, ""},
 		{"storage after power", 2, []string{"power", "disk"}, ""},
 		{"storage and power in one level", 2, []string{"disk,power"}, ""},
 	} {

@@ -15,7 +15,7 @@ import (
 
 // updateLevel compares the current level of a fencing with the configuration, and reports whether it has changed the
 // operation. If the configuration has added devices to the level, the level begins again with all of them. If the
-// level is no longer configured and has not begun, it is dropped. If other levels replace it after it has begun, it
+// level is no longer configured and has not begun, it is dropped. If it is replaced or disabled after it has begun, it
 // runs to its end to restore the power, but its success is ignored.
 func (c *Coordinator) updateLevel(o *op) bool {
 	l := o.levels[0]
@@ -32,9 +32,6 @@ func (c *Coordinator) updateLevel(o *op) bool {
 			l.restartWith(planSteps(level, o.req.Action))
 			return true
 		}
-	}
-	if l.at > 0 && len(configured) == 0 {
-		return false
 	}
 	o.recordFailure(Answer{Cause: NoDevice, Why: reconfiguredWhy(o.req.Target)})
 	l.incomplete = true

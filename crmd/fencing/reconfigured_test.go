@@ -30,6 +30,7 @@ func TestFencingFollowsChangedLevels(t *testing.T) {
 		{"a,b", "a,b,c", "a:off a:off b:off c:off a:on b:on c:on success"},
 		{"a,b", "a b", "a:off b:off a:on b:on success"},
 		{"a", "b", "a:reboot failed"},
+		{"a", "", "a:reboot failed"},
 	} {
 		var got []string
 		c := new(Log).Coordinator(func() string { return strconv.Itoa(len(got)) })
