@@ -6,6 +6,7 @@ package queue
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/outcome"
@@ -71,14 +72,22 @@ func isUnchecked(res lrmd.Result) bool {
 }
 
 // needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
-// was last active with. That is necessary if the probe's result counts as "stopped" but the configuration
-// has changed, because the probe may then have missed the old instance.
+// was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
+// configuration has changed, because the probe may then have missed the old instance or its role.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
-	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil || res.ExitCode != outcome.NotRunning && !isUnchecked(res) {
+	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil {
+		return false
+	}
+	if res.ExitCode != outcome.NotRunning && !isUnchecked(res) && !findsUnpromoted(e.op, res) {
 		return false
 	}
 	i := c.instances.For(e.op)
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
+}
+
+// findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
+func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
+	return probe.Params["CRM_meta_promoted_max"] != "" && (res.ExitCode == outcome.OK || res.ExitCode == outcome.Degraded)
 }
 
 // opToRun returns the operation to pass to the agent for e. For a second probe, it substitutes the agent
@@ -107,6 +116,10 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	}
 	if res.ExitCode == outcome.NotRunning || c.instances[e.op.Resource].Failed && !res.ShowsActive() {
 		return *e.firstProbe
+	}
+	promoted := []lrmd.ExitCode{outcome.RunningPromoted, outcome.FailedPromoted, outcome.DegradedPromoted}
+	if findsUnpromoted(e.op, *e.firstProbe) && !slices.Contains(promoted, res.ExitCode) {
+		return *e.firstProbe // The second probe only had to check the role.
 	}
 	res.Op.Timeout = e.op.Timeout
 	return res

@@ -129,3 +129,21 @@ func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 		}
 	}
 }
+
+func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
+	for second, device := range map[lrmd.ExitCode]string{8: "old", 0: "new"} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		probe := operation("monitor", "new")
+		probe.Params["CRM_meta_promoted_max"] = "1"
+		submit(t, c, probe)
+		again, ok := c.Finished(0, c.lastRun, lrmd.Result{})[0].(Start)
+		if !ok {
+			t.Fatal("the probe was not repeated")
+		}
+		out := c.Finished(0, again.Run, lrmd.Result{ExitCode: second})
+		if res := out[len(out)-1].(Report).Result; res.ExitCode != second || res.Op.Params["device"] != device {
+			t.Errorf("got %+v, want exit code %d for the device %s", res, second, device)
+		}
+	}
+}
