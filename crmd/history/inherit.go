@@ -20,8 +20,7 @@ import (
 // may be nil. This is needed because the CIB still holds the numbers that an earlier controller assigned.
 func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	for e := range document.Children(recorded, "lrm_rsc_op") {
-		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
-		r.sequenceFloor = max(r.sequenceFloor, n)
+		r.sequenceFloor = max(r.sequenceFloor, sequenceOf(e))
 	}
 }
 
@@ -33,8 +32,7 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
-		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
-		sequence = max(sequence, n)
+		sequence = max(sequence, sequenceOf(e))
 	}
 	previous := r.lastRecord()
 	recovered := status.RecoveredAfter(previous, r.Records[r.ID+"_last_failure_0"])
@@ -52,8 +50,8 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		if staysPromoted(res, previous, erased) {
 			document.Set(e, status.RoleAttr, status.RolePromoted.String())
 		}
-		if res.Op.Action == "promote" || res.Op.Action == "demote" {
-			inheritDigests(e, cmp.Or(previous, erased.lastRecord()))
+		if status.KeepsParameters(res.Op.Action) {
+			inheritDigests(e, cmp.Or(r.arrivalAfter(previous), previous, erased.lastRecord()))
 		}
 	}
 }
@@ -64,6 +62,19 @@ func (r *Resource) lastRecord() *etree.Element {
 		return nil
 	}
 	return r.Records[r.ID+"_last_0"]
+}
+
+// arrivalAfter returns the record of a live migration to this node if it is later than the given record, or else nil.
+func (r *Resource) arrivalAfter(record *etree.Element) *etree.Element {
+	if arrival := r.Records[OpKey(r.ID, "migrate_from", 0)]; sequenceOf(arrival) > sequenceOf(record) {
+		return arrival
+	}
+	return nil
+}
+
+func sequenceOf(record *etree.Element) int {
+	n, _ := strconv.Atoi(document.Get(record, status.SequenceAttr)) // A missing record or number counts as the earliest.
+	return n
 }
 
 // staysPromoted reports whether the promoted role must be carried over from a resource's previous operation record
@@ -97,14 +108,11 @@ func WouldInherit(record, stored *etree.Element) bool {
 	return inherits(status.KnownActive) || setsParams && !IsPending(record) && inherits("op-restart-digest")
 }
 
-// inheritDigests copies the parameter digests from the start operation into a promote or
-// demote record. Without the digests, the scheduler would miss a parameter change.
+// inheritDigests copies the parameter digests from the start operation into the record that replaces
+// it. Without the digests, the scheduler would miss a parameter change.
 func inheritDigests(e, previous *etree.Element) {
-	var started *etree.Element
-	switch document.Get(previous, "operation") {
-	case "promote", "demote":
-		started = status.StartedWith(previous)
-	case "start", "monitor":
+	started := status.StartedWith(previous)
+	if slices.Contains([]string{"start", "monitor", "migrate_from"}, document.Get(previous, "operation")) {
 		started = previous
 	}
 	for _, name := range status.StartedAttrs {

@@ -4,8 +4,11 @@
 package history
 
 import (
+	"fmt"
 	"testing"
 	"time"
+
+	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/lrmd"
@@ -41,5 +44,16 @@ func TestPromoteAndDemoteKeepTheDigestOfTheStart(t *testing.T) {
 				t.Errorf("%s with status %v has the start digest %q, want %q", action, res.Status, got, want)
 			}
 		}
+	}
+}
+
+func TestSimulatedFailureKeepsTheDigestOfAnArrival(t *testing.T) {
+	n := NewNode("1", "node1")
+	var last *etree.Element
+	for i, action := range []string{"stop", "migrate_from", "promote", "asyncmon", "demote"} {
+		last = n.Add(result(op(action, 0, fmt.Sprint(i+1, ":1:0:", uuid)), i+1, 0, 0), OriginUpdate, nil)[0]
+	}
+	if got := document.Get(status.StartedWith(last), "operation"); got != "migrate_from" {
+		t.Errorf("the demotion has the digests of %q, want those of migrate_from", got)
 	}
 }

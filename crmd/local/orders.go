@@ -150,6 +150,12 @@ func (l *Node) OnFail(f *wire.Fail) {
 		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
 		return
 	}
+	if last := r.Last(); history.IsPending(last) {
+		// The result of that operation would replace the simulated failure.
+		why := "the " + document.Get(last, "operation") + " of " + f.Resource + " is still running on " + m.name + "; try again afterward"
+		l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID, Why: why}})
+		return
+	}
 	// Reuse the last call ID for the failure, so that the recovery's operations get higher IDs and count as later.
 	m.record(history.MadeUpFailure(r.ID, r.Agent, r.Started, m.calls, l.Now.Wall, l.Cfg.NewID()))
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})

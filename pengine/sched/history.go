@@ -88,6 +88,10 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 		if i < start {
 			continue
 		}
+		hasDigests := func(later *etree.Element) bool { return status.StartedWith(later) != nil }
+		if status.HistoryInterval(op) == 0 && slices.ContainsFunc(ops[i+1:], hasDigests) {
+			continue // The later record may have replaced that of a later start.
+		}
 		if started := status.StartedWith(op); started != nil {
 			op = started // compare with the start, because a promotion or demotion does not apply new parameters
 		}

@@ -194,7 +194,7 @@ func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 		case task == "start" || task == "migrate_from":
 			start = i
 		case monitor <= stop && task == "monitor":
-			if rc := document.Get(op, "rc-code"); rc == "0" || rc == "8" {
+			if rc := document.Get(op, "rc-code"); rc == "0" || rc == "8" || rc == "190" || rc == "191" { // The last two mean degraded.
 				monitor = i
 			}
 		case task == "promote" || task == "demote":

@@ -100,7 +100,7 @@ var StartedAttrs = []string{
 // promotion or demotion. The result is nil if it has no [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
-	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {
+	if !KeepsParameters(task) || Annotation(op, StartedPrefix+"operation") == "" {
 		return nil
 	}
 	start := document.Clone(op)
@@ -154,4 +154,10 @@ func transitions(a, b *etree.Element) (ta, tb int, sameDC bool) {
 	kb, errB := graph.ParseKey(document.Get(b, "transition-key"))
 	sameDC = errA == nil && errB == nil && ka.UUID == kb.UUID
 	return ka.TransitionID, kb.TransitionID, sameDC
+}
+
+// KeepsParameters reports whether the record of an action replaces that of the start, although the action applies no
+// new parameters. Such a record carries the digests of the start; see [StartedWith].
+func KeepsParameters(action string) bool {
+	return action == "promote" || action == "demote" || action == "asyncmon"
 }
