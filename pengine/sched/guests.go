@@ -215,7 +215,8 @@ func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*actio
 		if r.knownOn(guest) || r.cannotRunInGuest() || r.s.c.IsRecordedStopped(r.Resource, guest) {
 			continue
 		}
-		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !r.isReportedBy(guest) {
+		mayBeReported := r.isReportedBy(guest) || r.s.c.IsUntracked(guest) && r.mayHaveBeenAllowedOn(guest)
+		if a := r.allowed.get(guest); (a == nil || a.probe == status.ProbeNever) && !mayBeReported {
 			continue
 		}
 		actions = append(actions, r.activations()...)

@@ -100,3 +100,9 @@ location home far n1 100
 	w := scheduleOnTwoNodes(t, "", config+runningRemote+"ran n1 far monitor interval=30s rc=1")
 	w.checkOrder(t, "far_stop_0@n1", "far_start_0@n1")
 }
+
+func TestUnprobedResourceWaitsForGuestWithoutHistory(t *testing.T) {
+	const config = "primitive vm meta.remote-node=g\nprimitive p\nlocation home p n1 100\nlocation l p g 10 resource-discovery=never\n"
+	scheduleOnTwoNodes(t, "", config).checkOrder(t, "vm_monitor_0@n1", "p_start_0@n1")
+	scheduleOnTwoNodes(t, "", config+"ran n1 vm start").checkAbsent(t, "p_start")
+}

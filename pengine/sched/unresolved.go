@@ -26,7 +26,7 @@ type placedKey struct{ key, node string }
 func (a *action) placedKey() placedKey { return placedKey{a.key, a.node.Name} }
 
 // withholdActions marks actions as unrunnable if an earlier scheduling round found them to be unsafe.
-// It also requests another scheduler run after each action that connects or fences a node, because the
+// It also requests another scheduler run after each action that connects, stops or fences a node, because the
 // withheld actions may then be safe.
 func (s *scheduler) withholdActions() {
 	if len(s.withheld) == 0 {
@@ -37,7 +37,8 @@ func (s *scheduler) withholdActions() {
 			continue
 		}
 		connects := a.rsc != nil && a.rsc.Is(status.IsConnection) && (a.task == taskStart || a.task == taskMigrateFrom)
-		if connects || a.task == taskFence {
+		endsGuest := a.task == taskStop && a.rsc != nil && a.rsc.guestConnection() != nil
+		if connects || endsGuest || a.task == taskFence {
 			a.meta.set("replan", "true")
 		}
 		if warning, ok := s.withheld[a.placedKey()]; ok {
@@ -146,8 +147,8 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 	// When a node is connected, it reports even the resources that are never probed there. Wait for that report,
 	// unless the node is being fenced.
 	fencing := s.fencingOf(n)
-	awaitsReport := n.HistoryLost(s.c) && (fencing == nil || !fencing.belongsInGraph())
-	needed := s.neededByConnections(needs)
+	awaitsReport := (n.HistoryLost(s.c) || n.IsGuest() && s.c.IsUntracked(n)) && (fencing == nil || !fencing.belongsInGraph())
+	needed := s.neededToConnect(n, needs)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
@@ -164,56 +165,6 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 		}
 	}
 	return hidden
-}
-
-// mayHaveBeenAllowedOn reports whether r could run on a node before the status section was lost. Its present score
-// does not tell, because that also depends on transient attributes and on the placement of other resources.
-func (r *rsc) mayHaveBeenAllowedOn(n *node) bool {
-	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
-	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
-	for x := r; x != nil; x = x.parent {
-		for _, l := range x.locations {
-			if l.alwaysBans(n) {
-				return false
-			}
-			isAdmitted = isAdmitted || l.usesAttributes && (!isExclusive || l.probe == status.ProbeExclusive)
-		}
-	}
-	return isAdmitted
-}
-
-// alwaysBans reports whether a constraint keeps its resource off a node, whatever the node's attributes are.
-func (l *location) alwaysBans(n *node) bool {
-	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
-}
-
-// neededByConnections returns the resources without which the connection to some remote node cannot start, because of
-// mandatory orders and colocations. If they waited for the report of a node, that node might never be connected.
-func (s *scheduler) neededByConnections(needs requirements) map[*rsc]bool {
-	needed := map[*rsc]bool{}
-	var add func(r *rsc)
-	add = func(r *rsc) {
-		if needed[r] {
-			return
-		}
-		needed[r] = true
-		for _, other := range slices.Concat(needs.of(r), r.children) {
-			add(other)
-		}
-		for x := r; x != nil; x = x.parent {
-			for _, c := range x.thisWith {
-				if c.score >= infinity {
-					add(c.primary)
-				}
-			}
-		}
-	}
-	for _, n := range s.nodes {
-		if n.IsRemote() && n.Connection != nil {
-			add(s.of[n.Connection])
-		}
-	}
-	return needed
 }
 
 // conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// After the status section is lost, a remote or guest node reports its active resources when it is connected. This file
+// decides which resources have to wait for that report.
+
+// mayHaveBeenAllowedOn reports whether r could run on a node before the status section was lost. Its present score
+// does not tell, because that also depends on transient attributes and on the placement of other resources.
+func (r *rsc) mayHaveBeenAllowedOn(n *node) bool {
+	place, isExclusive := r.allowed.get(n), r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
+	isAdmitted := place != nil && (!isExclusive || place.probe == status.ProbeExclusive)
+	for x := r; x != nil; x = x.parent {
+		for _, l := range x.locations {
+			if l.alwaysBans(n) {
+				return false
+			}
+			isAdmitted = isAdmitted || l.usesAttributes && (!isExclusive || l.probe == status.ProbeExclusive)
+		}
+	}
+	return isAdmitted
+}
+
+// alwaysBans reports whether a constraint keeps its resource off a node, whatever the node's attributes are.
+func (l *location) alwaysBans(n *node) bool {
+	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
+}
+
+// neededToConnect returns the resources that must not wait for a node's report, because its connection needs them. It
+// adds those with which any other connection must be colocated, because they run on cluster nodes.
+func (s *scheduler) neededToConnect(n *node, needs requirements) map[*rsc]bool {
+	needed := map[*rsc]bool{}
+	if n.Connection != nil {
+		s.of[n.Connection].addDependencies(needed, needs)
+	}
+	for _, other := range s.nodes {
+		if other.IsRemote() && other.Connection != nil {
+			s.of[other.Connection].addDependencies(needed, nil)
+		}
+	}
+	return needed
+}
+
+// addDependencies adds r to a set, with all that it depends on through mandatory colocations and the given orders.
+func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
+	if set[r] {
+		return
+	}
+	set[r] = true
+	for _, other := range slices.Concat(needs.of(r), r.children) {
+		other.addDependencies(set, needs)
+	}
+	for x := r; x != nil; x = x.parent {
+		for _, c := range x.thisWith {
+			if c.score >= infinity {
+				c.primary.addDependencies(set, needs)
+			}
+		}
+	}
+}
