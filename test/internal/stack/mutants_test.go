@@ -161,6 +161,7 @@ var mutants = map[string][]edit{
 	},
 	"target-reboots-during-a-later-delay": {
 		{"crmd/fencing/recall.go", "whyRecall(m callContext, o *op) string {", "$0\nif MUTANT && o.levels[0].at > 0 { return \"\" }"},
+		{"crmd/local/conditions.go", "whyTargetEscaped(d delayedRun) string {", "$0\nif MUTANT { return \"\" }"},
 	},
 	"paused-dc-receives-its-fencing-request-after-a-merge": {
 		{"crmd/local/conditions.go", "return run.IfAbsent && n != nil", "$0 && !MUTANT"},

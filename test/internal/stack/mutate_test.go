@@ -127,15 +127,20 @@ func TestMutantsAreCaught(t *testing.T) {
 	program := buildMutants(t)
 	for _, name := range slices.Sorted(maps.Keys(mutants)) {
 		t.Run(name, func(t *testing.T) {
-			file := "testdata/" + name + ".txt"
-			if failure := replayMutant(t, program, "", file); failure != "" {
-				t.Fatalf("the scenario fails without the mutant too: %s", failure)
+			file := filepath.Join(t.TempDir(), "scenario.txt")
+			for _, s := range withEachTiming(readScenario(t, "testdata/"+name+".txt")) {
+				if err := os.WriteFile(file, []byte(s.String()), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				if failure := replayMutant(t, program, "", file); failure != "" {
+					t.Fatalf("the scenario fails without the mutant too: %s\n%s", failure, s)
+				}
+				if failure := replayMutant(t, program, name, file); failure != "" {
+					t.Logf("caught by %s", failure)
+					return
+				}
 			}
-			failure := replayMutant(t, program, name, file)
-			if failure == "" {
-				t.Fatal("the scenario does not catch the mutant")
-			}
-			t.Logf("caught by %s", failure)
+			t.Error("the scenario does not catch the mutant")
 		})
 	}
 }

@@ -29,6 +29,21 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	}
 }
 
+// withEachTiming returns a scenario, followed by copies that have other seeds for their random delays. A race shows with
+// only some seeds, and any new message in the product changes which ones.
+func withEachTiming(s Scenario) []Scenario {
+	const timings = 40
+	list := []Scenario{s}
+	at := slices.IndexFunc(s, func(l Line) bool { return l.Verb == "cluster" })
+	for timing := 0; at >= 0 && timing < timings; timing++ {
+		other := slices.Clone(s)
+		other[at].Args = slices.DeleteFunc(slices.Clone(s[at].Args), func(a Arg) bool { return a.Name == "timing" })
+		other[at] = other[at].withArg("timing", timing)
+		list = append(list, other)
+	}
+	return list
+}
+
 // Each file in testdata/unfixed reproduces a known limit of docs/operations/limits.md. This test keeps that list true.
 func TestUnfixedScenariosStillFail(t *testing.T) {
 	files, err := filepath.Glob("testdata/unfixed/*.txt")
@@ -38,11 +53,13 @@ func TestUnfixedScenariosStillFail(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			t.Parallel()
-			f := Run(readScenario(t, file), nil)
-			if f == nil {
-				t.Fatal("the scenario passes: move it to testdata, and remove its known limit from limits.md")
+			for _, s := range withEachTiming(readScenario(t, file)) {
+				if f := Run(s, nil); f != nil {
+					t.Log(s[0], f)
+					return
+				}
 			}
-			t.Log(f)
+			t.Error("the scenario passes with every timing: move it to testdata, and remove its known limit from limits.md")
 		})
 	}
 }
