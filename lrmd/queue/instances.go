@@ -6,7 +6,6 @@ package queue
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/outcome"
@@ -117,8 +116,7 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if res.ExitCode == outcome.NotRunning || c.instances[e.op.Resource].Failed && !res.ShowsActive() {
 		return *e.firstProbe
 	}
-	promoted := []lrmd.ExitCode{outcome.RunningPromoted, outcome.FailedPromoted, outcome.DegradedPromoted}
-	if findsUnpromoted(e.op, *e.firstProbe) && !slices.Contains(promoted, res.ExitCode) {
+	if findsUnpromoted(e.op, *e.firstProbe) && findsUnpromoted(e.op, res) {
 		return *e.firstProbe // The second probe only had to check the role.
 	}
 	res.Op.Timeout = e.op.Timeout

@@ -131,7 +131,7 @@ func TestProbeIsNotRepeatedNeedlessly(t *testing.T) {
 }
 
 func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
-	for second, device := range map[lrmd.ExitCode]string{8: "old", 0: "new"} {
+	for second, device := range map[lrmd.ExitCode]string{8: "old", 1: "old", 0: "new"} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
 		probe := operation("monitor", "new")
