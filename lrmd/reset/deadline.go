@@ -109,10 +109,22 @@ func (g *Guard) inheritDeadline() (exit func()) {
 		return g.closeWatchdog
 	}
 	g.deadline, g.claims = due, old // The SBD deadline has no effect unless createWatcher resumes the watcher.
-	timer := g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
-	return func() {
-		timer.Stop()
-		g.closeWatchdog()
+	g.scheduleResetLocked(now)
+	return g.closeWatchdog
+}
+
+// scheduleResetLocked starts the timer that resets the machine if the watchdog device has not done so by its deadline.
+// Linux stops most devices when a reboot begins, and all processes keep running if that reboot hangs on a disk.
+func (g *Guard) scheduleResetLocked(now time.Duration) {
+	g.cancelResetLocked()
+	if due := g.deadline; due > 0 {
+		g.resetTimer = g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
+	}
+}
+
+func (g *Guard) cancelResetLocked() {
+	if g.resetTimer != nil {
+		g.resetTimer.Stop()
 	}
 }
 
@@ -122,7 +134,7 @@ func (g *Guard) enforce(due time.Duration) {
 	if g.deadline != due {
 		return
 	}
-	g.Log.Error("self-fencing this machine now", "how", sbd.Reset.String(), "why", "the watchdog was not fed in time across a restart of lrmd")
+	g.Log.Error("self-fencing this machine now", "how", sbd.Reset.String(), "why", "the watchdog was not fed in time")
 	if err := g.End(sbd.Reset); err != nil {
 		g.Log.Error("cannot reset this machine", "error", err.Error())
 	}
@@ -147,6 +159,7 @@ func (g *Guard) limitPowerOffLocked(now time.Duration) {
 func (g *Guard) closeWatchdog() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.cancelResetLocked()
 	if g.deadline == 0 || g.Close == nil {
 		return
 	}

@@ -119,3 +119,15 @@ func TestShutdownWaitsForPendingReset(t *testing.T) {
 		})
 	}
 }
+
+// Linux stops most watchdog devices when a reboot begins, and that reboot can hang.
+func TestExecutorResetsMachineIfWatchdogDeviceStops(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.Vouch(lrmd.Standing{Left: true})
+		m.restartWithoutDisks(0)
+		m.advance(10*time.Second, nil, m.feed)
+		m.timer.Stop()
+		m.advance(2*time.Second, nil)
+		m.advance(2*time.Second, "reset")
+	})
+}

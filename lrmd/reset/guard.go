@@ -77,6 +77,7 @@ type Guard struct {
 	loggedSlot   string        // guarded by mu; the unwatched slot that was last logged
 	// loggedUnsaved is guarded by mu. It is set once a failure to create stateFile has been logged.
 	loggedUnsaved bool
+	resetTimer    clock.Timer // guarded by mu; see [Guard.scheduleResetLocked]
 	powerOffLimit clock.Timer // guarded by mu; see [Guard.limitPowerOffLocked]
 }
 
@@ -132,6 +133,7 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 	if g.name, err = g.Watchdog(timeout); err == nil && timeout > 0 {
 		g.deadline, g.lastDeadline = now+timeout, now+timeout
 	}
+	g.scheduleResetLocked(now)
 	return err
 }
 

@@ -95,23 +95,8 @@ func TestWatchdogEndsANodeThatAbandonsItsShutdownDuringAReboot(t *testing.T) {
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			dir, m := t.TempDir(), machine{t: t}
-			here, err := os.Getwd()
-			m.must(err)
-			shell := func(script, input string) *exec.Cmd {
-				cmd := exec.CommandContext(t.Context(), "/bin/bash", "-c", script)
-				cmd.Dir, cmd.Stdin, cmd.Stderr = dir, strings.NewReader(input), os.Stderr
-				cmd.Env = append(os.Environ(), "TREE="+os.Getenv("QUORATE_QEMU"), "BIN="+os.Getenv("QUORATE_SAFETY"),
-					"QUORATE_ROOT="+dir, "DIST="+here+"/../../dist/systemd", "WAIT="+tc.watchdogWait, "ONFAIL="+tc.onFail)
-				m.must(cmd.Start())
-				t.Cleanup(func() { _ = cmd.Wait() })
-				return cmd
-			}
-			read := func(file string) string {
-				text, _ := os.ReadFile(dir + "/" + file)
-				return strings.Trim(string(text), "\x00\n")
-			}
-			defer func() { t.Log(read("console")) }()
+			m := machine{t: t}
+			shell, read := guestDirectory(t, "WAIT="+tc.watchdogWait, "ONFAIL="+tc.onFail)
 			m.must(shell(buildSystemdGuest, "").Wait())
 			shell(systemdGuest, "")
 			m.must(shell("for i in {1..150}; do grep -qs 'exiting without completing the shutdown' console && exit; sleep 1; done; false", "").Wait())
@@ -137,4 +122,27 @@ func TestWatchdogEndsANodeThatAbandonsItsShutdownDuringAReboot(t *testing.T) {
 			}
 		})
 	}
+}
+
+// guestDirectory creates the directory of a guest with systemd. It returns functions that start a script in it, with the
+// given environment variables, and that read one of its files.
+func guestDirectory(t *testing.T, env ...string) (shell func(script, input string) *exec.Cmd, read func(file string) string) {
+	dir, m := t.TempDir(), machine{t: t}
+	here, err := os.Getwd()
+	m.must(err)
+	env = append(env, "TREE="+os.Getenv("QUORATE_QEMU"), "BIN="+os.Getenv("QUORATE_SAFETY"),
+		"QUORATE_ROOT="+dir, "DIST="+here+"/../../dist/systemd")
+	shell = func(script, input string) *exec.Cmd {
+		cmd := exec.CommandContext(t.Context(), "/bin/bash", "-c", script)
+		cmd.Dir, cmd.Stdin, cmd.Stderr, cmd.Env = dir, strings.NewReader(input), os.Stderr, append(os.Environ(), env...)
+		m.must(cmd.Start())
+		t.Cleanup(func() { _ = cmd.Wait() })
+		return cmd
+	}
+	read = func(file string) string {
+		text, _ := os.ReadFile(dir + "/" + file)
+		return strings.Trim(string(text), "\x00\n")
+	}
+	t.Cleanup(func() { t.Log(read("console")) })
+	return shell, read
 }
