@@ -49,6 +49,7 @@ func TestReloadWaitsForItsOwnMetadata(t *testing.T) {
 		"new parameter": {upgradedAgent, nothing, false},
 		"no reloads":    {strings.ReplaceAll(reloadingAgent, `"reload-agent"`, `"notify"`), nothing, false},
 		"new DC":        {reloadingAgent, func(l *Node) { l.DC.Node++ }, false},
+		"failure":       {reloadingAgent, func(l *Node) { l.LRMResult(lrmd.Result{Op: opOfFS("asyncmon", 3, 0), ExitCode: 1}) }, false},
 		"stop":          {reloadingAgent, func(l *Node) { orderAction(l, "stop", "fs") }, false},
 	} {
 		l, start := joinedNode(t, orderedConfig), opOfFS("start", 1, 0)

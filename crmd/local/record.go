@@ -237,6 +237,10 @@ func (l *machine) runningOps(rsc string) []lrmd.Op {
 // writeResult adds a result to the local history and to the CIB.
 func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func(cib.Version, error)) {
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
+	if res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op)) {
+		// A reload is recorded as a start, which would count as the recovery from this failure.
+		l.dropReload(res.Op.Resource, "the resource has failed")
+	}
 	wasExpected := l.history.ExpectsArrival(res.Op.Resource)
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	for _, e := range records {
@@ -298,4 +302,12 @@ func (l *machine) emitWrite(w step.Write, then func(cib.Version, error)) {
 
 func (l *machine) ack(key, why string, v cib.Version) {
 	l.Send(&wire.Message{Ack: &wire.Ack{Key: key, OK: why == "", Why: why, Version: v.String()}})
+}
+
+// dropReload reports to the DC that a resource's held reload will not run. It does nothing if there is none.
+func (l *machine) dropReload(rsc, why string) {
+	if held, ok := l.reloads[rsc]; ok {
+		delete(l.reloads, rsc)
+		l.ack(held.order.Key, why, cib.Version{})
+	}
 }

@@ -4,7 +4,6 @@
 package local
 
 import (
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/lrmd"
@@ -31,12 +30,4 @@ func (l *machine) holdReload(m *wire.Invoke) bool {
 	l.reloads[op.Resource] = heldReload{m, l.DC, op.Agent}
 	l.askForMetadata(op.Agent)
 	return true
-}
-
-// dropReload reports to the DC that a resource's held reload will not run. It does nothing if there is none.
-func (l *machine) dropReload(rsc, why string) {
-	if held, ok := l.reloads[rsc]; ok {
-		delete(l.reloads, rsc)
-		l.ack(held.order.Key, why, cib.Version{})
-	}
 }
