@@ -199,16 +199,25 @@ func (t *Table) Expire(name string) {
 
 // Timers returns a timer with the full dampening delay for each attribute that has a pending value. If the attribute
 // has no stored delay because the delay came with the update, the timer is that of a typical ping resource.
-func (t *Table) Timers() (timers []Timer) {
+func (t *Table) Timers(root *etree.Element) (timers []Timer) {
 	const typicalDelay = 5 * time.Second
 	seen := map[string]bool{}
-	for _, e := range t.Waiting("") {
+	for _, e := range t.Unwritten(root) {
 		if !seen[e.Name] {
 			seen[e.Name] = true
 			timers = append(timers, Timer{e.Name, cmp.Or(t.dampen[e.Name], typicalDelay)})
 		}
 	}
 	return timers
+}
+
+// Unwritten returns the pending values, except for deletions of attributes that the document does not have.
+func (t *Table) Unwritten(root *etree.Element) []Entry {
+	t.init()
+	return slices.DeleteFunc(t.Waiting(""), func(e Entry) bool {
+		nv, _ := t.attrIndex.node(root, e.NodeID).pair(e.Name)
+		return e.Deleted && nv == nil
+	})
 }
 
 // Waiting returns the pending values of an attribute, or of all attributes if name is "", sorted by node and name.

@@ -197,7 +197,7 @@ func (c *Core) flush(name string) {
 // restoreTimers starts a timer for each dampened value when a new group forms. The original timer may have been lost
 // with its daemon, or may have fired while its replica was in no group. If it still runs, it fires first.
 func (c *Core) restoreTimers() {
-	for _, t := range c.table.Timers() {
+	for _, t := range c.table.Timers(c.root) {
 		c.act(&StartTimer{Name: t.Name, After: t.After})
 	}
 }

@@ -370,7 +370,7 @@ func (c *Core) forgetDeparted(left []messaging.MemberChange) {
 			c.table.ForgetPrivate(fmt.Sprint(l.Member.Node))
 		}
 		// Write the member's remaining dampened values now. Later they could undo the erasure of its attributes.
-		for _, e := range c.table.Waiting("") {
+		for _, e := range c.table.Unwritten(c.root) {
 			if e.NodeID == fmt.Sprint(l.Member.Node) && l.Member.Node != c.node {
 				c.send(message{Kind: kindFlush, Name: e.Name})
 			}
