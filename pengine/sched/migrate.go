@@ -48,7 +48,10 @@ func (r *rsc) needsRestartOn(n *node) bool {
 	if start <= stop || status.HistoryInterval(ops[start]) > 0 {
 		return false
 	}
-	op := cmp.Or(status.StartedWith(ops[start]), ops[start])
+	op := ops[start]
+	for _, later := range ops[start:] {
+		op = cmp.Or(status.StartedWith(later), op) // The later record may have replaced that of a later start.
+	}
 	d := c.CompareDigest(r.Resource, op, n)
 	if secure, has := document.Lookup(op, "op-secure-digest"); c.Sanitized && has && d.Same(secure, d.Secure) {
 		return false

@@ -65,3 +65,21 @@ func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
 		}
 	}
 }
+
+// isPromotionNeededBy reports whether any resource in a set may be unable to start until r's clone is promoted.
+func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
+	followsPromoted := func(c *colocation) bool {
+		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
+	}
+	for other := range set { // any order: the result only says whether one matches
+		if other.top() != r.top() && slices.Contains(needs.of(other), r) {
+			return true
+		}
+		for x := other; x != nil; x = x.parent {
+			if slices.ContainsFunc(x.thisWith, followsPromoted) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -74,7 +74,8 @@ func (s *scheduler) awaitHiddenDependents() {
 		if !n.IsGuest() || n.Connection.InBundle() {
 			continue
 		}
-		for _, r := range s.hiddenOn(n, needs) {
+		hidden, _ := s.hiddenOn(n, needs)
+		for _, r := range hidden {
 			for _, proof := range r.proofsOfStateOn(n) {
 				if !proof.isProbe() {
 					s.holdUntil(proof, r.conflictsOfHidden())

@@ -65,7 +65,13 @@ func (s *scheduler) updateWithheldActions() bool {
 		if needs == nil {
 			needs = s.startRequirements()
 		}
-		for _, r := range s.hiddenOn(n, needs) {
+		hidden, startOnly := s.hiddenOn(n, needs)
+		for _, r := range startOnly {
+			if len(r.proofsOfStateOn(n)) == 0 {
+				s.withhold(r.promotionsOfClone(), s.hiddenWarning(n))
+			}
+		}
+		for _, r := range hidden {
 			if len(r.proofsOfStateOn(n)) == 0 {
 				r.withholdWhileHiddenOn(n, needs)
 			}
@@ -134,10 +140,10 @@ func (s *scheduler) mayRunUnseen(n *node) bool {
 
 // hiddenOn returns the primitives that may be running on the unprobed node n, and so must not become
 // active elsewhere. It omits the prerequisites of the node's connection, because blocking them would
-// keep the node unreachable forever.
-func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
+// keep the node unreachable forever. The second result lists the omitted primitives whose promotions can still wait.
+func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*rsc) {
 	if n.IsGuest() && len(n.Connection.Launcher.ActiveOn) == 0 {
-		return nil // see awaitUnknownGuests
+		return nil, nil // see awaitUnknownGuests
 	}
 	prerequisites, inUse := needs.of(s.of[n.Connection]), s.c.WasInUse(n)
 	// A node in maintenance is not fenced, so blocking its resources is the only protection. Therefore also block
@@ -156,15 +162,18 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden []*rsc) {
 			}
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
-			if !allowed && (unfenced || awaitsReport) {
-				allowed = r.mayHaveBeenAllowedOn(n) && !needed[r]
-			}
-			if r.mayBeActiveOn(n) && (allowed || inUse || unfenced) || allowed && (unfenced || awaitsReport) {
+			switch {
+			case r.mayBeActiveOn(n) && (allowed || inUse || unfenced):
 				hidden = append(hidden, r)
+			case !unfenced && !awaitsReport, !allowed && !r.mayHaveBeenAllowedOn(n):
+			case allowed || !needed[r]:
+				hidden = append(hidden, r)
+			case !r.isPromotionNeededBy(needed, needs):
+				startOnly = append(startOnly, r)
 			}
 		}
 	}
-	return hidden
+	return hidden, startOnly
 }
 
 // conflictsOfHidden assumes that r is running on an unprobed node, and returns the actions that could
@@ -180,11 +189,7 @@ func (r *rsc) conflictsOfHidden() []*action {
 // r's prerequisites from stopping. It lets them stop if the cluster has no quorum, or if r or the node is unmanaged.
 // In those cases, they would stop even if r were known to be active.
 func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
-	s := r.s
-	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"
-	if s.c.IsUnknownInMaintenance(n) {
-		warning += "; it is not fenced while it is in maintenance or its connection is unmanaged"
-	}
+	s, warning := r.s, r.s.hiddenWarning(n)
 	s.withhold(r.conflictsOfHidden(), warning)
 	isUnmanaged := func(x *status.Resource) bool { return x != nil && !x.Any(status.Managed|status.Blocked) }
 	if !s.c.Quorate || n.Maintenance || !r.Is(status.Managed) {
@@ -196,4 +201,12 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 	if prerequisites := needs.of(r); !anyYieldsTicket(prerequisites) {
 		s.withhold(r.stopsOfPrerequisites(prerequisites), warning)
 	}
+}
+
+func (s *scheduler) hiddenWarning(n *node) string {
+	warning := "resources that may be running on " + n.Name + " are blocked until that node is connected or known to be down"
+	if s.c.IsUnknownInMaintenance(n) {
+		warning += "; it is not fenced while it is in maintenance or its connection is unmanaged"
+	}
+	return warning
 }

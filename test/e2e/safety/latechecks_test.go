@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// The promoted instance runs on node4, whose connection is colocated with any instance of the same clone.
+func TestColocatedConnectionKeepsOnePromotion(t *testing.T) {
+	steps := func(colocation string) string {
+		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
+			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
+			"|load location usable dbs " + exclusiveRule + colocation + "|idle|file top.db.node4" +
+			"|load primitive net ocf:test:traced\nlocation local net -inf: node4|idle|load order route Mandatory: net node4|idle" +
+			"|file top.db.node4|sh echo 3 >slow.start.net" + stepsColdStart + "|sleep 9"
+	}
+	colocated := steps("\ncolocation near inf: node4 dbs")
+	probed := strings.NewReplacer(exclusiveRule, banningRule, "|sh echo 3 >slow.start.net", "|crm resource unmanage node4|idle").Replace
+	runNestedCases(t, map[string]string{
+		"control": steps(""), "colocated": colocated,
+		"no order":       strings.Replace(colocated, "|load order route Mandatory: net node4", "", 1),
+		"probed control": probed(steps("")), "probed": probed(colocated),
+	})
+}
+
+// sizedRunner starts a cluster with an edited [sizedAgent], and returns a function that runs steps on it.
+func sizedRunner(t *testing.T, edits ...string) func(steps string) {
+	c := newCluster(t, 3, "token: 3000")
+	c.write("ocf/test/sized", 0o755, strings.NewReplacer(append(edits, "@DIR@", c.dir)...).Replace(sizedAgent))
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, fenceDevice)
+	return func(steps string) {
+		for step := range strings.SplitSeq(sizedAbbreviations.Replace(steps), ";") {
+			line, noWait := strings.CutSuffix(strings.TrimSpace(step), " &")
+			if out := c.runSizedStep(line); out != "" {
+				t.Log(out)
+			}
+			if !noWait {
+				c.awaitIdle(1)
+			}
+		}
+		t.Log(c.read("witness.log"), c.matching("role-*"))
+	}
+}
+
+// A probe takes more than half of its timeout, so the check of the role with the earlier parameters times out.
+func TestTimedOutRoleCheckKeepsOnePromotion(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		run := sizedRunner(t, "\ncode=", "\n[ $action = probe ] && [ -e busy ] && sleep $(cat busy)\ncode=")
+		seconds := map[bool]string{false: "1", true: "3"}[faulty]
+		run("CLONE op monitor interval=0 timeout=5s; MAINTENANCE true; SET address -v B; write busy " + seconds +
+			"; REFRESH; write busy 0; SWITCH; MAINTENANCE false; want 0 twice")
+	})
+}
+
+// A failure is reported while a reload waits for the agent's metadata. The resource must be recovered.
+func TestFailureDuringHeldReloadIsRecovered(t *testing.T) {
+	const change = "PLAIN; write slow-meta-data; SET size -v 2 &; pause 1 &;"
+	runSizedScenarios(t, map[string]string{
+		"control": change + "pause 5; FAIL; want 1 stop",
+		"fail":    change + "FAIL; pause 4; want 1 stop",
+		"monitor": change + "write exit-monitor 1; pause 4; want 1 stop",
+	})
+}
+
+// Node2 once deleted an attribute that it did not have. Its shutdown must not end the dampening of node3's value.
+func TestOldDeletionDoesNotEndDampening(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithService(t)
+		c.loadConfig(1, "location usable svc rule -inf: defined broken")
+		if faulty {
+			c.run(2, "attrd_updater -n broken -D -d 10s")
+		}
+		c.pause(12 * time.Second)
+		c.write("actions.log", 0o644, "")
+		c.run(3, "attrd_updater -n broken -B 1 -d 10s")
+		c.stop(2)
+		c.pause(2 * time.Second)
+		c.run(3, "attrd_updater -n broken -D -d 10s")
+		c.pause(2 * time.Second)
+		wantsActionCount("stop node3", 0)(c)
+	})
+}
+
+// The only device of node3 is corrected while its agent switches the wrong outlet, and then the DC changes.
+func TestWithdrawnDeviceIsNotBelievedByNextDC(t *testing.T) {
+	t.Parallel()
+	for _, title := range []string{"control", "moved", "stopped"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, powerStrip("a", "a", 4)+"location runner a -inf: node1\nproperty stonith-action=off")
+			c.write("stall-a", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitCreation("stalled-a")
+			if title == "stopped" {
+				c.run(1, "crm -F resource stop a")
+				c.loadConfig(1, powerStrip("b", "a", 3))
+			} else {
+				c.loadConfig(1, powerStrip("a", "a", 3)+"location runner a -inf: node2")
+			}
+			if title != "control" {
+				c.signalProcesses(1, "crmd", syscall.SIGKILL)
+			}
+			c.pause(4 * time.Second)
+			c.check(os.Remove(c.path("stalled-a")))
+			c.checkRecoveryFollowsPowerLoss("a3")
+		})
+	}
+}
+
+// An instance arrived by live migration, and was restarted with another parameter. One commit undoes that change and
+// moves the instance. It must restart, because a migration would not apply the change.
+func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
+	steps := func(mode string) string {
+		return "CLONE meta allow-migrate=true | clone dbs db meta promotable=true clone-max=2 | location l dbs -inf: node1;" +
+			"SET mode -v A; load location l dbs -inf: node2; SET mode -v B;" + promotionScore("node1", "90") + promotionScore("node3", "900") +
+			"load location l dbs -inf: node1 | primitive db ocf:test:sized params size=1 mode=" + mode +
+			" op monitor interval=2s op monitor interval=1s role=Promoted meta allow-migrate=true; want 0 migrate_to db node1"
+	}
+	runSizedScenarios(t, map[string]string{"control": steps("C"), "undone": steps("A")})
+}
