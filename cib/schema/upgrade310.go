@@ -84,6 +84,18 @@ func (u *upgrader310) newElement(tag string, attrs ...string) *etree.Element {
 	return e
 }
 
+// definedID returns the ID by which an id-ref can refer to an element. Nodes, ACL users and the elements of the status
+// section have IDs of their own, which may equal those of other elements.
+func definedID(e *etree.Element) (string, bool) {
+	for p := e; p != nil; p = p.Parent() {
+		if p.Tag == "status" {
+			return "", false
+		}
+	}
+	id, ok := document.Lookup(e, "id")
+	return id, ok && e.Tag != "node" && e.Tag != "acl_target" && e.Tag != "acl_group"
+}
+
 // maxResolved is the maximum number of references that are expanded.
 const maxResolved = 100_000
 
@@ -92,7 +104,7 @@ func (u *upgrader310) expandReferences() error {
 	byID := map[string][]*etree.Element{}
 	total := 0
 	walkTree(u.root, func(e *etree.Element) {
-		if id, ok := document.Lookup(e, "id"); ok {
+		if id, ok := definedID(e); ok {
 			byID[id] = append(byID[id], e)
 		}
 	})
@@ -391,9 +403,9 @@ func (u *upgrader310) restoreReferences() {
 	walkTree(u.root, func(e *etree.Element) {
 		if id, ok := document.Lookup(e, "id"); ok {
 			ids[id] = true
-			if !u.copies[e] {
-				originals[id] = true
-			}
+		}
+		if id, ok := definedID(e); ok && !u.copies[e] {
+			originals[id] = true
 		}
 	})
 	xpaths, seen := false, map[string]bool{}
@@ -403,13 +415,13 @@ func (u *upgrader310) restoreReferences() {
 			rename(e, "reference", "xpath", "/*[false()]")
 		}
 		xpaths = xpaths || e.Tag == "acl_permission" && has(e, "xpath")
-		id, ok := document.Lookup(e, "id")
+		id, ok := definedID(e)
 		if ok && u.copies[e] && (originals[id] || seen[id]) {
 			e.Attr, e.Child = nil, nil
 			document.Set(e, "id-ref", id)
 			return
 		}
-		seen[id] = true
+		seen[id] = seen[id] || ok
 		for _, k := range e.ChildElements() {
 			walk(k)
 		}
