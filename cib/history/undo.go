@@ -46,8 +46,9 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
-	if now.Tag == "fencing-level" && !document.Equal(now, after) && !document.Equal(now, before) {
-		// Shells number the levels by position, so this ID may now belong to another node's level.
+	// Shells number fencing levels and resource sets by position, so a later edit may have given their IDs to others.
+	isPositional := now.Tag == "fencing-level" || document.Child(now, "resource_set") != nil
+	if isPositional && !document.Equal(now, after) && !document.Equal(now, before) {
 		u.recordConflict(now, "was modified again")
 		return
 	}

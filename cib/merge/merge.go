@@ -81,6 +81,11 @@ func prune(before, after *etree.Element) {
 	if before.Tag == "fencing-topology" {
 		return // [keyLevelsByName] needs the unchanged levels too.
 	}
+	if hasResourceSets(before, after) {
+		document.Set(before, attrWhole, "true")
+		document.Set(after, attrWhole, "true")
+		return
+	}
 	is := childrenOf(after)
 	for k, a := range childrenOf(before).at {
 		switch b := is.at[k]; {
@@ -132,6 +137,8 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 		case document.Equal(was.at[k], is.at[k]):
 		case here.at[k] == nil:
 			m.recordConflict(is.at[k], "", true)
+		case document.Get(is.at[k], attrWhole) != "":
+			m.mergeConstraint(here.at[k], was.at[k], is.at[k])
 		default:
 			m.mergeElement(here.at[k], was.at[k], is.at[k])
 		}

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package merge
+
+import (
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// Shells number resource sets by position, so one ID can name different sets in two versions of a constraint. Merging
+// them by ID could produce an order that neither side wrote, so a constraint with several sets is replaced as a whole.
+
+// attrWhole marks both versions of a constraint that a change holds in full. The changes that older releases stored
+// hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
+const attrWhole = "merge-whole"
+
+func hasResourceSets(before, after *etree.Element) bool {
+	return document.Child(before, "resource_set") != nil || document.Child(after, "resource_set") != nil
+}
+
+func hasOneSet(e *etree.Element) bool { return len(e.SelectElements("resource_set")) == 1 }
+
+// mergeConstraint merges the change to a constraint that has resource sets.
+func (m *merger) mergeConstraint(now, before, after *etree.Element) {
+	if hasOneSet(now) && hasOneSet(before) && hasOneSet(after) {
+		m.mergeElement(now, before, after)
+		return
+	}
+	before, after = document.Clone(before), document.Clone(after)
+	document.Unset(before, attrWhole)
+	document.Unset(after, attrWhole)
+	if !document.Equal(now, before) && !document.Equal(now, after) {
+		m.recordConflict(now, "", false)
+	}
+	m.mergeElement(now, document.Clone(now), after)
+}

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package merge
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// withOrder creates a document with one order constraint. Each word is a resource set, and each letter is a resource.
+func withOrder(text string) *etree.Element {
+	root := document.Empty("")
+	order := document.Add(document.At(root, "configuration", "constraints"), "rsc_order", "id", "o")
+	for i, word := range strings.Fields(text) {
+		set := document.Add(order, "resource_set", "id", fmt.Sprint("o-", i))
+		for _, id := range word {
+			document.Add(set, "resource_ref", "id", string(id))
+		}
+	}
+	return root
+}
+
+func TestConstraintWithSeveralSetsIsReplacedWhole(t *testing.T) {
+	for _, ours := range []string{"ax bc", "cx ba", "d e f"} {
+		for theirs, wantConflicts := range map[string]int{"abc": 0, ours: 0, "abcd": 1, "d abc": 1} {
+			change, err := Parse(Diff(withOrder("abc"), withOrder(ours)).Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, conflicts := change.Apply(withOrder(theirs))
+			if !document.Equal(got, withOrder(ours)) || len(conflicts) != wantConflicts {
+				t.Errorf("%q and %q: got the conflicts %v and\n%s", ours, theirs, conflicts, document.Format(got))
+			}
+		}
+	}
+}
