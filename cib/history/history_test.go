@@ -5,6 +5,7 @@ package history
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -172,6 +173,23 @@ func TestUndoRefusesFencingLevelOfAnotherNode(t *testing.T) {
 		return root
 	}
 	if _, err := Undo(withLevel("n3", "a,b"), withLevel("n2", "a"), withLevel("n2", "a,b")); !errors.Is(err, ErrConflict) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+}
+
+func TestUndoRefusesResourceSetsThatWereEditedAgain(t *testing.T) {
+	withSets := func(sets ...string) *etree.Element {
+		root := parse(t, "")
+		order := document.Add(document.Add(document.Child(root, "configuration"), "constraints"), "rsc_order", "id", "o")
+		for i, members := range sets {
+			set := document.Add(order, "resource_set", "id", fmt.Sprint("o-", i))
+			for _, id := range members {
+				document.Add(set, "resource_ref", "id", string(id))
+			}
+		}
+		return root
+	}
+	if _, err := Undo(withSets("abcd"), withSets("ax", "bc"), withSets("abc")); !errors.Is(err, ErrConflict) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }

@@ -68,6 +68,21 @@ func TestUnknownOrDisabledSchemaIsNotUpgraded(t *testing.T) {
 	}
 }
 
+func TestUpgradeDoesNotResolveReferenceToNodeOrTicket(t *testing.T) {
+	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0">
+<configuration><crm_config/><nodes><node id="east" uname="east"/></nodes><resources>
+<master id="m"><primitive id="a" class="lsb" type="x"><meta_attributes id="east"/></primitive></master>
+<primitive id="b" class="lsb" type="x"><meta_attributes id-ref="east"/></primitive></resources><constraints/></configuration>
+<status><tickets><ticket_state id="east"/></tickets></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	up, err := Upgrade(root, Newest())
+	if got := string(document.Format(up.CIB)); err != nil || strings.Count(got, `id-ref="east"`) != 1 {
+		t.Errorf("got the error %v and\n%s", err, got)
+	}
+}
+
 // FuzzUpgrade checks that an upgrade of any input terminates, does not modify the original, and produces a
 // valid CIB.
 func FuzzUpgrade(f *testing.F) {

@@ -106,3 +106,24 @@ func TestUnprobedResourceWaitsForGuestWithoutHistory(t *testing.T) {
 	scheduleOnTwoNodes(t, "", config).checkOrder(t, "vm_monitor_0@n1", "p_start_0@n1")
 	scheduleOnTwoNodes(t, "", config+"ran n1 vm start").checkAbsent(t, "p_start")
 }
+
+func TestPromotionWaitsForRemoteNodeUnlessItsConnectionNeedsIt(t *testing.T) {
+	const config = entryOfFar + `primitive far ocf:pacemaker:remote
+clone c meta.promotable=true
+  primitive db
+location lead c n1 100 role=Promoted
+xml constraints <rsc_location id="l" rsc="c" resource-discovery="never"><rule id="r" score="-INFINITY">` +
+		`<expression id="e" attribute="#kind" operation="eq" value="remote"/>` +
+		`<expression id="e2" attribute="ready" operation="not_defined"/></rule></rsc_location>
+colocation near far c INFINITY with-rsc-role=`
+	for role, want := range map[string]bool{"Started": false, "Promoted": true} {
+		promotes, connects := false, false
+		for action := range scheduleOnTwoNodes(t, "", config+role) {
+			promotes = promotes || strings.HasPrefix(action, "db") && strings.Contains(action, "_promote_")
+			connects = connects || strings.HasPrefix(action, "far_start")
+		}
+		if promotes != want || !connects {
+			t.Errorf("%s: promotes: %t, want %t; connects: %t", role, promotes, want, connects)
+		}
+	}
+}

@@ -73,7 +73,8 @@ func TestWriteSurvivesTwoIsolatedUpgradedNodes(t *testing.T) {
 		c.awaitOutput(4, "crm_mon -1", "WITHOUT quorum")
 		c.loadConfig(1, "primitive kept ocf:test:service meta target-role=Stopped")
 		for i := range 5 {
-			c.run(4, fmt.Sprintf("crm_attribute -N node4 -n note -v %d", i))
+			// A write gets an error if it arrives while cibd is still handling the loss of quorum.
+			c.awaitOutput(4, fmt.Sprintf("crm_attribute -N node4 -n note -v %d", i), "")
 		}
 		if faulty {
 			c.stop(5)

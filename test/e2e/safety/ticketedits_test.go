@@ -17,7 +17,7 @@ func chainCluster(t *testing.T, order string) *cluster {
 	c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
 	c.write("ocf/test/service", 0o755, strings.NewReplacer("@DIR@", c.dir, `start) touch "$file"`,
 		`start) sleep 1; echo "$OCF_RESKEY_mark" >>starts.log; touch "$file"`).Replace(serviceAgent))
-	for _, id := range strings.Fields("a b c d x") {
+	for id := range strings.FieldsSeq("a b c d x") {
 		order += fmt.Sprintf("\nprimitive %s ocf:test:service params mark=%[1]s", id)
 	}
 	c.loadConfig(1, order)
