@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/internal/clock"
@@ -122,8 +123,13 @@ type scriptClass struct {
 
 // Run implements [Class].
 func (c scriptClass) Run(ctx context.Context, req agents.Request) agents.Result {
+	began := c.files.clock.Now()
 	if failure := c.files.await(ctx, req); failure != nil {
 		return *failure
+	}
+	// Only whole seconds count, so that the agent normally gets exactly the configured timeout.
+	if waited := (c.files.clock.Now() - began).Truncate(time.Second); waited > 0 && req.Timeout > 0 {
+		req.Timeout = max(req.Timeout-waited, time.Second)
 	}
 	return c.Class.Run(ctx, req)
 }

@@ -4,6 +4,7 @@
 package classes
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -34,6 +35,28 @@ func TestOperationTimesOutWhileItsAgentCannotBeRead(t *testing.T) {
 		synctest.Wait()
 		if failure := files.await(t.Context(), req); failure != nil {
 			t.Errorf("got %v after the repair", failure)
+		}
+	})
+}
+
+// A hangingClass has agents that run until they time out.
+type hangingClass struct{ Class }
+
+func (hangingClass) Run(_ context.Context, req agents.Request) agents.Result {
+	<-time.After(req.Timeout)
+	return agents.Result{Status: agents.StatusTimeout}
+}
+
+func TestSlowReadOfAgentCountsTowardTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files, began := newAgentFiles(nil, "/volume"), time.Now()
+		files.read = func(string) bool {
+			<-time.After(40 * time.Second)
+			return true
+		}
+		scriptClass{hangingClass{}, files}.Run(t.Context(), agents.Request{Type: "app", Timeout: time.Minute})
+		if took := time.Since(began); took != time.Minute {
+			t.Errorf("the operation took %v, want its timeout of one minute", took)
 		}
 	})
 }
