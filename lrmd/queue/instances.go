@@ -108,16 +108,21 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
 // found the resource stopped, or if it failed after an earlier probe or stop had already failed. Repeated failures
 // suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
-// running a cleanup.
+// running a cleanup. That exception does not apply to a running instance of a promotable clone.
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if e.firstProbe == nil {
 		return res
 	}
-	if res.ExitCode == outcome.NotRunning || c.instances[e.op.Resource].Failed && !res.ShowsActive() {
+	switch {
+	case res.ExitCode == outcome.NotRunning:
 		return *e.firstProbe
-	}
-	if findsUnpromoted(e.op, *e.firstProbe) && findsUnpromoted(e.op, res) {
-		return *e.firstProbe // The second probe only had to check the role.
+	case findsUnpromoted(e.op, *e.firstProbe):
+		// The second probe only had to check the role. If it failed, the instance may be promoted.
+		if findsUnpromoted(e.op, res) {
+			return *e.firstProbe
+		}
+	case c.instances[e.op.Resource].Failed && !res.ShowsActive():
+		return *e.firstProbe
 	}
 	res.Op.Timeout = e.op.Timeout
 	return res
