@@ -67,12 +67,22 @@ func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
 }
 
 // isPromotionNeededBy reports whether any resource in a set may be unable to start until r's clone is promoted.
-func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
+func (r *rsc) isPromotionNeededBy(set map[*rsc]bool) bool {
+	followers := map[*rsc]bool{} // The key nil stands for a resource set.
+	for _, o := range r.s.orderings {
+		switch {
+		case o.first == nil || o.first.top() != r.top() || taskOf(o.firstAction, o.firstKey) != taskPromote:
+		case o.then == nil:
+			followers[nil] = true
+		default:
+			followers[o.then.top()] = true
+		}
+	}
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
 	for other := range set { // any order: the result only says whether one matches
-		if other.top() != r.top() && slices.Contains(needs.of(other), r) {
+		if followers[nil] || other.top() != r.top() && followers[other.top()] {
 			return true
 		}
 		for x := other; x != nil; x = x.parent {

@@ -115,15 +115,23 @@ location lead c n1 100 role=Promoted
 xml constraints <rsc_location id="l" rsc="c" resource-discovery="never"><rule id="r" score="-INFINITY">` +
 		`<expression id="e" attribute="#kind" operation="eq" value="remote"/>` +
 		`<expression id="e2" attribute="ready" operation="not_defined"/></rule></rsc_location>
-colocation near far c INFINITY with-rsc-role=`
-	for role, want := range map[string]bool{"Started": false, "Promoted": true} {
+`
+	const address = "primitive net\nlocation local net far -INFINITY\ncolocation near far net INFINITY\n"
+	for constraints, want := range map[string]bool{
+		"colocation near far c INFINITY":                        false,
+		"colocation near far c INFINITY with-rsc-role=Promoted": true,
+		"order o c far": false,
+		"order o c far first-action=promote then-action=start":           true,
+		address + "order o c net":                                        false,
+		address + "order o c net first-action=promote then-action=start": true,
+	} {
 		promotes, connects := false, false
-		for action := range scheduleOnTwoNodes(t, "", config+role) {
+		for action := range scheduleOnTwoNodes(t, "", config+constraints) {
 			promotes = promotes || strings.HasPrefix(action, "db") && strings.Contains(action, "_promote_")
 			connects = connects || strings.HasPrefix(action, "far_start")
 		}
 		if promotes != want || !connects {
-			t.Errorf("%s: promotes: %t, want %t; connects: %t", role, promotes, want, connects)
+			t.Errorf("%s: promotes: %t, want %t; connects: %t", constraints, promotes, want, connects)
 		}
 	}
 }

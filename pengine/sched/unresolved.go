@@ -157,18 +157,19 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	needed := s.neededToConnect(n, needs)
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
-			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) || slices.Contains(prerequisites, r) {
+			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) {
 				continue
 			}
 			place := r.allowed.get(n)
 			allowed := place != nil && place.score >= 0
+			awaitsProbe := r.mayBeActiveOn(n) && (allowed || inUse || unfenced)
+			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n))
+			mustStart := slices.Contains(prerequisites, r) || needed[r] && !allowed && !awaitsProbe
 			switch {
-			case r.mayBeActiveOn(n) && (allowed || inUse || unfenced):
+			case !mayRun:
+			case !mustStart:
 				hidden = append(hidden, r)
-			case !unfenced && !awaitsReport, !allowed && !r.mayHaveBeenAllowedOn(n):
-			case allowed || !needed[r]:
-				hidden = append(hidden, r)
-			case !r.isPromotionNeededBy(needed, needs):
+			case !r.isPromotionNeededBy(needed):
 				startOnly = append(startOnly, r)
 			}
 		}

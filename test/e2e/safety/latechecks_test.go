@@ -125,3 +125,50 @@ func TestEarlierArrivalDoesNotHideChangeFromMigration(t *testing.T) {
 	}
 	runSizedScenarios(t, map[string]string{"control": steps("C"), "undone": steps("A")})
 }
+
+// The promoted instance runs on node4. Its connection is colocated with an address that needs only a started instance.
+func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
+	steps := func(constraints string) string {
+		return tracedRemote + tracedDatabase + "clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 200: node4" +
+			"|crm_attribute -n ready -v 1 -N node3|crm_attribute -n ready -v 1 -l reboot -N node4" +
+			"|load location usable dbs " + exclusiveRule + "|idle|file top.db.node4" +
+			"|load primitive net ocf:test:traced\nlocation local net -inf: node4\nlocation home net 100: node3|idle" +
+			"|load primitive link ocf:test:traced\nlocation here link -inf: node4|idle|load order route Mandatory: link node4|idle" +
+			"|load " + constraints + "|idle|file top.db.node4|never VIOLATION|sh echo 3 >slow.start.link" + stepsColdStart + "|sleep 12"
+	}
+	const near = "colocation near inf: node4 net\n"
+	runNestedCases(t, map[string]string{
+		"control":       steps(near),
+		"order control": steps("order after Mandatory: dbs:start net:start"),
+		"direct":        steps("order after Mandatory: dbs:start node4:start"),
+		"ordered":       steps(near + "order after Mandatory: dbs:start net:start"),
+	})
+}
+
+// A resource fails after its reload was handed to the executor. It must be recovered.
+func TestFailureDuringSubmittedReloadIsRecovered(t *testing.T) {
+	const slow = "PLAIN; write slow-monitor &; pause 2 &; write exit-monitor 1 &;"
+	runSizedScenarios(t, map[string]string{
+		"control": slow + "pause 6; want 1 stop",
+		"queued":  slow + "SET size -v 2; pause 6; crm_mon -1f; want 1 stop",
+	})
+}
+
+// The check of the role with the earlier parameters fails.
+func TestFailedRoleCheckKeepsOnePromotion(t *testing.T) {
+	t.Parallel()
+	const cluster, resume = "MAINTENANCE true; SET address -v B; write broken; REFRESH -N node3;", "SWITCH; MAINTENANCE false"
+	for title, steps := range map[string]string{
+		"control":      cluster + resume,
+		"cleanup":      cluster + "crm_resource --cleanup -r db; pause 1;" + resume,
+		"node control": "crm node maintenance node3; SET address -v B; REFRESH -N node3; pause 2",
+		"node":         "crm node maintenance node3; SET address -v B; write broken; REFRESH -N node3; pause 2",
+		"node restart": "crm node maintenance node3; SET address -v B; write broken; restart 3; pause 2",
+		"node plain":   "crm node maintenance node3; write broken; restart 3; pause 2",
+	} {
+		t.Run(title, func(t *testing.T) {
+			run := sizedRunner(t, "\ncode=", "\n[ $action$OCF_RESKEY_address = probe ] && [ -e broken ] && exit 1\ncode=")
+			run("CLONE;" + steps + "; crm_mon -1; want 0 twice")
+		})
+	}
+}
