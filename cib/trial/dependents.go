@@ -51,6 +51,29 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
+// keepOutdatedConstraints exempts a constraint from a rollback if its earlier version names a resource that a later
+// change has deleted or renamed. Its arguments and result are like those of [dropDependents].
+func keepOutdatedConstraints(root, next *etree.Element) (kept []string) {
+	had, has := elementsByID(root), elementsByID(next)
+	namesMissing := func(e *etree.Element) bool {
+		return slices.ContainsFunc(referenceAttrs[e.Tag], func(attr string) bool {
+			id := document.Get(e, attr)
+			return id != "" && had[id] == nil && has[id] == nil
+		})
+	}
+	section := document.Section(next, "constraints")
+	for _, e := range slices.Collect(document.Children(section, "")) {
+		current := document.ChildWith(document.Section(root, "constraints"), e.Tag, "id", document.ID(e))
+		if current == nil || document.Equal(current, e) || !slices.ContainsFunc(slices.Collect(document.All(e, "")), namesMissing) {
+			continue
+		}
+		section.InsertChildAt(e.Index(), document.Clone(current))
+		section.RemoveChild(e)
+		kept = append(kept, document.ID(e))
+	}
+	return kept
+}
+
 // hasMembers reports whether a group, set, tag or constraint still refers to any resource.
 func hasMembers(e *etree.Element) bool {
 	return requiredChildren[e.Tag] == nil ||

@@ -171,6 +171,8 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	for _, c := range conflicts {
 		lost = append(lost, c.String())
 	}
+	kept := keepOutdatedConstraints(root, next)
+	lost = slices.DeleteFunc(lost, func(id string) bool { return slices.Contains(kept, id) })
 	lost = append(lost, dropDependents(root, next)...)
 	if faults := schema.Validate(next, nil); len(faults) > 0 {
 		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])

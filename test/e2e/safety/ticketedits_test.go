@@ -143,3 +143,32 @@ func TestExpiredDeletionDoesNotEndDampening(t *testing.T) {
 		c.wantNoInstanceStopped()
 	})
 }
+
+// An unconfirmed commit adds x to an order, and a later commit deletes or renames another member. After the rollback,
+// the remaining members must still be ordered.
+func TestRollbackKeepsOrderOfRemainingMembers(t *testing.T) {
+	t.Parallel()
+	for title, later := range map[string]string{"control": "show", "deleted": "delete b", "renamed": "rename c e"} {
+		t.Run(title, func(t *testing.T) {
+			c := chainCluster(t, "order o Mandatory: ( a b ) c d")
+			c.write("order.crm", 0o644, "order o Mandatory: ( a b x ) c d\n")
+			c.write("script.crm", 0o644, "configure\nload update "+c.path("order.crm")+"\ncommit --confirm 6s\n")
+			c.run(1, "crm -f "+c.path("script.crm"))
+			c.run(2, "crm -F configure "+later)
+			t.Log(c.run(1, "crm configure show type:order"))
+			c.pause(10 * time.Second)
+			t.Log(c.run(1, "crm configure show type:order"))
+			if strings.Contains(c.run(1, "cibadmin -Q"), "unconfirmed-until") {
+				t.Error("the commit was not rolled back")
+			}
+			c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"),
+				"sleep 1;", `[ "$OCF_RESKEY_mark" != c ] || sleep 3;`, 1))
+			c.run(1, "crm_attribute -n stop-all-resources -v false")
+			c.awaitText("starts.log", "c")
+			c.awaitText("starts.log", "d")
+			if log := c.read("starts.log"); strings.Index(log, "d") < strings.Index(log, "c") {
+				t.Errorf("the start order is %v, want c before d", strings.Fields(log))
+			}
+		})
+	}
+}

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package trial
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func TestRollbackSucceedsAfterSetMemberIsDeleted(t *testing.T) {
+	// Each letter is a resource, and each word is a resource set.
+	build := func(resources, sets string) *etree.Element {
+		root := document.Empty("pacemaker-3.9")
+		for _, id := range resources {
+			document.Add(document.Section(root, "resources"), "primitive", "id", string(id), "class", "lsb", "type", "x")
+		}
+		order := document.Add(document.Section(root, "constraints"), "rsc_order", "id", "o")
+		for i, word := range strings.Fields(sets) {
+			set := document.Add(order, "resource_set", "id", fmt.Sprint("o-", i))
+			for _, id := range word {
+				document.Add(set, "resource_ref", "id", string(id))
+			}
+		}
+		return root
+	}
+	for _, deleted := range []string{"nothing", "b"} {
+		root, err := Begin(build("abcdx", "ab cd"), build("abcdx", "abx cd"), time.Unix(0, 0), time.Minute)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range root.FindElements(".//*[@id='" + deleted + "']") {
+			e.Parent().RemoveChild(e)
+		}
+		if _, _, err := TakeBack(root); err != nil {
+			t.Errorf("%s was deleted: %v", deleted, err)
+		}
+	}
+}
