@@ -5,6 +5,7 @@ package fence
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -203,6 +204,10 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 			lines = append(lines, "nodeid="+strconv.FormatUint(uint64(c.NodeID), 10))
 		}
 		args := o.targetArguments(i)
+		if slices.Contains(args, "plug") || slices.Contains(args, "port") {
+			// Agents accept either name, so a placeholder under one name would override the other.
+			maps.DeleteFunc(own, func(k, _ string) bool { return (k == "plug" || k == "port") && !c.hasFixed(k) })
+		}
 		if !slices.ContainsFunc(args, c.hasFixed) {
 			for _, arg := range args {
 				own[arg] = o.Port(c.Target)

@@ -44,6 +44,9 @@ func TestFenceAgentInputHasExpectedFormat(t *testing.T) {
 		"the administrator's own plug": {
 			Call{Action: "off", Target: "n", Params: map[string]string{"plug": "7"}}, plug, "action=off nodename=n plug=7",
 		},
+		"dynamic under the other name": {
+			Call{Action: "off", Target: "n", Params: map[string]string{"port": "dynamic"}}, plug, "action=off nodename=n plug=n",
+		},
 		"dynamic": {
 			Call{Action: "off", Target: "n", Params: map[string]string{"plug": "dynamic"}}, plug, "action=off nodename=n plug=n",
 		},

@@ -51,6 +51,10 @@ func (d *Device) problems(c *status.Cluster) []string {
 	if action := d.Params["action"]; action != "" && action != "reboot" {
 		list = append(list, d.ID+": the parameter action is ignored: use pcmk_reboot_action or pcmk_off_action")
 	}
+	plugs := append(slices.Sorted(maps.Values(d.Options.HostMap)), d.Params["plug"], d.Params["port"])
+	if strings.EqualFold(d.Params["method"], "cycle") && strings.Contains(strings.Join(plugs, ""), ",") {
+		list = append(list, d.ID+": with method=cycle, the outlets of a node are never all off, so it keeps running: use method=onoff")
+	}
 	for _, name := range d.Options.HostList {
 		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_list", name)...)
 	}
