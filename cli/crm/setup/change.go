@@ -25,6 +25,7 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	if i := f.Index(name); i >= 0 {
 		name = f.Names()[i]
 	}
+	shiftsOthers := f.Index(name) < len(f.Names())-1
 	f.RemoveNode(name)
 	if f.Err() != nil {
 		return nil, f.Err()
@@ -58,6 +59,14 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	if left := len(r.hosts) - len(r.stopped); running && len(r.stopped) > 0 && 2*left <= len(r.hosts)+1 && !force {
 		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force",
 			name, strings.Join(r.stopped, ", "))
+	}
+	if shiftsOthers {
+		// Force does not skip this check, because every removal of a dead node needs force.
+		if root, err := c.readCIB(ctx, via); err != nil {
+			return nil, err
+		} else if err := checkStableKeys(root, c.Now); err != nil {
+			return nil, fmt.Errorf("cannot remove %s: %w", name, err)
+		}
 	}
 	if !force {
 		stop = append(stop, c.checkVacatedStep(via, name))

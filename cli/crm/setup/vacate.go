@@ -9,7 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -29,13 +32,9 @@ func RemovalSkipsFencing(c *status.Cluster, n *status.Node) bool {
 // names the host on which to query the CIB.
 func (c Cluster) checkVacatedStep(via, name string) Step {
 	check := func(ctx context.Context, host string) error {
-		out, err := c.Fleet.Output(ctx, host, "cibadmin", "--query")
+		root, err := c.readCIB(ctx, host)
 		if err != nil {
 			return err
-		}
-		root, err := document.Parse([]byte(out))
-		if err != nil {
-			return fmt.Errorf("cannot read the CIB: %w", err)
 		}
 		cluster, err := status.Unpack(root, status.Settings{Now: time.Now()})
 		if err != nil {
@@ -48,4 +47,28 @@ func (c Cluster) checkVacatedStep(via, name string) Step {
 		return nil
 	}
 	return Step{what: "check that " + name + " runs no resources", nodes: []string{via}, do: check}
+}
+
+func (c Cluster) readCIB(ctx context.Context, host string) (*etree.Element, error) {
+	out, err := c.Fleet.Output(ctx, host, "cibadmin", "--query")
+	if err != nil {
+		return nil, err
+	}
+	root, err := document.Parse([]byte(out))
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the CIB: %w", err)
+	}
+	return root, nil
+}
+
+// checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
+// device would cut off the wrong node, and report success, once an earlier entry has been removed.
+func checkStableKeys(root *etree.Element, now time.Time) error {
+	for _, d := range fencing.Registered(root, now, "") {
+		if d.Agent == "fence_scsi" && d.Params["key"] == "" && d.Params["key_value"] != "hash" {
+			return fmt.Errorf("%s derives its keys from positions in the node list, and would fence the wrong nodes afterward: "+
+				"first run 'crm resource param %[1]s set key_value hash', which restarts the resources that require unfencing", d.ID)
+		}
+	}
+	return nil
 }
