@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 	"github.com/quorate/quorate/cli/output"
 	"github.com/quorate/quorate/cli/settings"
+	"github.com/quorate/quorate/internal/value"
 )
 
 // attrFlags holds the parsed command line of crm_attribute.
@@ -212,8 +213,9 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 			return exit.Errorf(exit.Usage,
 				"crm_attribute: -p/--promotion must be called from an OCF resource agent or with a resource ID specified")
 		}
-		if i := strings.LastIndexByte(rsc, ':'); i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
-			rsc = rsc[:i] // strip the instance number of a clone
+		isUnique := value.True(io.Env("OCF_RESKEY_CRM_meta_globally_unique"))
+		if i := strings.LastIndexByte(rsc, ':'); !isUnique && i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
+			rsc = rsc[:i] // The instances of an anonymous clone share one name.
 		}
 		f.name = "master-" + rsc
 		if f.lifetime == "" {
