@@ -278,14 +278,13 @@ func (u *upgrader210) upgradeProperties() {
 		defaults := document.Child(config, where)
 		if defaults == nil {
 			defaults = document.Add(config, where)
-			document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(where, "_", "-"))
 		}
 		addMissing(defaults, list)
 	}
 }
 
-// addMissing adds settings to the first meta_attributes set that has no rule. It skips a setting that
-// any set without a rule already has.
+// addMissing adds settings to the first meta_attributes set that has no rule, or to a new one. It skips a setting
+// that any set without a rule already has.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}
@@ -300,8 +299,16 @@ func addMissing(defaults *etree.Element, list []*etree.Element) {
 			has[document.Get(p, "name")] = true
 		}
 	}
+	if first == nil {
+		// The lowest score lets a set with a rule override these settings, as it overrode the cluster properties.
+		hasOthers := document.Child(defaults, "meta_attributes") != nil
+		first = document.Add(defaults, "meta_attributes", "id", prefix210+"-"+strings.ReplaceAll(defaults.Tag, "_", "-"))
+		if hasOthers {
+			document.Set(first, "score", "-INFINITY")
+		}
+	}
 	for _, p := range list {
-		if first != nil && !has[document.Get(p, "name")] {
+		if !has[document.Get(p, "name")] {
 			first.AddChild(p)
 		}
 	}
