@@ -12,10 +12,18 @@ const maxRefs = 10000
 // it refers to.
 func ResolveReferences(config, e *etree.Element) {
 	if hasRefs(e) {
-		refs := 0
-		resolveRefs(e, NewIndex(config), &refs, 0)
+		refs, index := 0, map[refTarget]*etree.Element{}
+		for k := range All(config, "") {
+			if key := (refTarget{k.Tag, ID(k)}); key.id != "" && index[key] == nil {
+				index[key] = k
+			}
+		}
+		resolveRefs(e, index, &refs, 0)
 	}
 }
+
+// A refTarget identifies what an id-ref refers to. The ID alone does not, because a node may have the same one.
+type refTarget struct{ tag, id string }
 
 // Resolved is like [ResolveReferences] for a part of the CIB root, but modifies nothing. It returns a copy of e if e
 // contains references, and otherwise e itself, which may be nil.
@@ -42,7 +50,7 @@ const maxRefDepth = 16
 
 // resolveRefs replaces each element that has an id-ref attribute with a copy of the referenced
 // element.
-func resolveRefs(e *etree.Element, index Index, refs *int, depth int) {
+func resolveRefs(e *etree.Element, index map[refTarget]*etree.Element, refs *int, depth int) {
 	if depth > maxRefDepth {
 		return
 	}
@@ -52,8 +60,8 @@ func resolveRefs(e *etree.Element, index Index, refs *int, depth int) {
 			continue
 		}
 		ref, has := Lookup(k, "id-ref")
-		target := index[ref]
-		if has && target != nil && target.Tag == k.Tag && target != k && *refs < maxRefs {
+		target := index[refTarget{k.Tag, ref}]
+		if has && target != nil && target != k && *refs < maxRefs {
 			*refs++
 			cp := Clone(target)
 			if name, named := Lookup(k, "name"); named && k.Tag == "nvpair" {
