@@ -193,3 +193,19 @@ func TestUndoRefusesResourceSetsThatWereEditedAgain(t *testing.T) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }
+
+func TestUndoDoesNotGuessThePositionOfAGroupMember(t *testing.T) {
+	withGroup := func(members string) *etree.Element {
+		root := parse(t, "")
+		group := document.Add(document.Child(root, "configuration"), "group", "id", "g")
+		for _, id := range members {
+			document.Add(group, "primitive", "id", string(id))
+		}
+		return root
+	}
+	for now, want := range map[string]error{"abe": nil, "be": nil, "abce": ErrConflict} {
+		if _, err := Undo(withGroup(now), withGroup("abd"), withGroup("abe")); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", now, err, want)
+		}
+	}
+}

@@ -60,6 +60,10 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	}
 	u.revertAttributes(now, before, after, names...)
 	was, is, here := indexChildren(before), indexChildren(after), indexChildren(now)
+	if now.Tag == "group" && !restoresInPlace(was, is, here) {
+		u.recordConflict(now, "has other members now, so the position of a restored member is unknown")
+		return
+	}
 	for _, k := range is.keys {
 		if _, stays := was.at[k]; !stays {
 			u.revertAddition(now, here.at[k], is.at[k])
@@ -103,6 +107,15 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 			document.Unset(now, n)
 		}
 	}
+}
+
+// restoresInPlace reports whether an undo knows where the members that it restores to a group belong. It does not
+// know that if a later change has added members.
+func restoresInPlace(was, is, here childList) bool {
+	hasOwnMember := func(l, a, b childList) bool {
+		return slices.ContainsFunc(l.keys, func(k childKey) bool { return k.tag == "primitive" && a.at[k] == nil && b.at[k] == nil })
+	}
+	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
 }
 
 // revertAddition removes an element that the change added.

@@ -81,7 +81,7 @@ func prune(before, after *etree.Element) {
 	if before.Tag == "fencing-topology" {
 		return // [keyLevelsByName] needs the unchanged levels too.
 	}
-	if hasResourceSets(before, after) {
+	if p := before.Parent(); p != nil && p.Tag == "constraints" {
 		document.Set(before, attrWhole, "true")
 		document.Set(after, attrWhole, "true")
 		return
@@ -130,6 +130,7 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 		keyLevelsByName(&was, &is, &here)
 	}
 	m.mergeOrder(now, was, is, here)
+	theirs := m.mergeReplacements(now, was, is, here)
 	for _, k := range was.keys {
 		switch {
 		case is.at[k] == nil:
@@ -145,7 +146,7 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 	}
 	at := 0 // insertion index: after the preceding sibling in the change
 	for _, k := range is.keys {
-		e := here.at[k]
+		e := cmp.Or(here.at[k], theirs[k])
 		if was.at[k] == nil {
 			e = m.mergeAddition(now, at, e, is.at[k])
 		}

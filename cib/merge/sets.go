@@ -16,15 +16,11 @@ import (
 // hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
 const attrWhole = "merge-whole"
 
-func hasResourceSets(before, after *etree.Element) bool {
-	return document.Child(before, "resource_set") != nil || document.Child(after, "resource_set") != nil
-}
+func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set")) }
 
-func hasOneSet(e *etree.Element) bool { return len(e.SelectElements("resource_set")) == 1 }
-
-// mergeConstraint merges the change to a constraint that has resource sets.
+// mergeConstraint merges the change to a constraint.
 func (m *merger) mergeConstraint(now, before, after *etree.Element) {
-	if hasOneSet(now) && hasOneSet(before) && hasOneSet(after) {
+	if n := countSets(now); n <= 1 && countSets(before) == n && countSets(after) == n {
 		m.mergeElement(now, before, after)
 		return
 	}

@@ -40,3 +40,20 @@ func TestConstraintWithSeveralSetsIsReplacedWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestReplacedMemberKeepsItsPlace(t *testing.T) {
+	for _, c := range []struct{ one, other, want string }{
+		{"abD", "abcd", "abcD"},
+		{"abD", "abde", "abDe"},
+		{"aBD", "abcd", "aBcD"},
+		{"Abd", "xaybd", "xAybd"},
+		{"aXYd", "aubvd", "auXYvd"},
+	} {
+		for ours, theirs := range map[string]string{c.one: c.other, c.other: c.one} {
+			got, conflicts := Diff(withOrder("abd"), withOrder(ours)).Apply(withOrder(theirs))
+			if !document.Equal(got, withOrder(c.want)) || len(conflicts) > 0 {
+				t.Errorf("%q and %q: got the conflicts %v and\n%s", ours, theirs, conflicts, document.Format(got))
+			}
+		}
+	}
+}

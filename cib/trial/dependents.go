@@ -51,27 +51,52 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 	return dropped
 }
 
-// keepOutdatedConstraints exempts a constraint from a rollback if its earlier version names a resource that a later
-// change has deleted or renamed. Its arguments and result are like those of [dropDependents].
-func keepOutdatedConstraints(root, next *etree.Element) (kept []string) {
+// repairConstraints handles the restored constraints that name a resource that a later change has deleted or renamed.
+// It takes the documents from before and after the rollback, and modifies the latter. It returns the IDs of the
+// constraints that keep their current version.
+//
+// If the current version is invalid after the rollback too, the missing resources are taken out of the restored one.
+// If one of them may have been renamed, that could break its order, so the document is left invalid instead.
+func repairConstraints(root, next *etree.Element) (kept []string) {
 	had, has := elementsByID(root), elementsByID(next)
-	namesMissing := func(e *etree.Element) bool {
-		return slices.ContainsFunc(referenceAttrs[e.Tag], func(attr string) bool {
-			id := document.Get(e, attr)
-			return id != "" && had[id] == nil && has[id] == nil
-		})
-	}
+	isGone := func(id string) bool { return has[id] == nil }
 	section := document.Section(next, "constraints")
 	for _, e := range slices.Collect(document.Children(section, "")) {
+		named := namedBy(e)
 		current := document.ChildWith(document.Section(root, "constraints"), e.Tag, "id", document.ID(e))
-		if current == nil || document.Equal(current, e) || !slices.ContainsFunc(slices.Collect(document.All(e, "")), namesMissing) {
-			continue
+		switch {
+		case !slices.ContainsFunc(named, func(id string) bool { return isGone(id) && had[id] == nil }):
+		case current != nil && !slices.ContainsFunc(namedBy(current), isGone):
+			section.InsertChildAt(e.Index(), document.Clone(current))
+			section.RemoveChild(e)
+			kept = append(kept, document.ID(e))
+		case !slices.ContainsFunc(namedBy(current), func(id string) bool { return !isGone(id) && !slices.Contains(named, id) }):
+			dropReferences(e, isGone)
 		}
-		section.InsertChildAt(e.Index(), document.Clone(current))
-		section.RemoveChild(e)
-		kept = append(kept, document.ID(e))
 	}
 	return kept
+}
+
+// namedBy returns the IDs of the resources that a constraint names. The constraint may be nil.
+func namedBy(constraint *etree.Element) (ids []string) {
+	for e := range document.All(constraint, "") {
+		for _, attr := range referenceAttrs[e.Tag] {
+			if id := document.Get(e, attr); id != "" {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
+}
+
+// dropReferences removes the parts of a constraint that name a missing resource, and those that become empty.
+func dropReferences(e *etree.Element, isGone func(id string) bool) {
+	for _, child := range e.ChildElements() {
+		dropReferences(child, isGone)
+	}
+	if !hasMembers(e) || slices.ContainsFunc(namedBy(e), isGone) {
+		e.Parent().RemoveChild(e)
+	}
 }
 
 // hasMembers reports whether a group, set, tag or constraint still refers to any resource.

@@ -171,7 +171,7 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	for _, c := range conflicts {
 		lost = append(lost, c.String())
 	}
-	kept := keepOutdatedConstraints(root, next)
+	kept := repairConstraints(root, next)
 	lost = slices.DeleteFunc(lost, func(id string) bool { return slices.Contains(kept, id) })
 	lost = append(lost, dropDependents(root, next)...)
 	if faults := schema.Validate(next, nil); len(faults) > 0 {

@@ -69,6 +69,11 @@ func (sh *shell) warnUnconfirmed(root *etree.Element) {
 			t.Epoch, t.Deadline.Local().Format(time.TimeOnly), left)
 		return
 	}
+	if _, _, err := trial.TakeBack(root); err != nil {
+		sh.warn("The commit of epoch %d was not confirmed in time, but cannot be rolled back (%v); "+
+			"run `crm configure confirm` and correct the configuration by hand", t.Epoch, err)
+		return
+	}
 	sh.warn("The commit of epoch %d was not confirmed in time; the cluster will roll it back once it has quorum, "+
 		"or run `crm configure undo` to do so now", t.Epoch)
 }

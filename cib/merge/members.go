@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package merge
+
+import (
+	"slices"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The members of a group or resource set start in the order in which they are listed. Renaming or grouping a resource
+// replaces one member with another, and the new one must keep its place among the members that the other side added.
+
+// replacements maps each removed member to the members that were added in its place.
+func replacements(was, is siblings) map[childKey][]childKey {
+	members := func(s siblings) []childKey {
+		return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return k.tag != tagMember && k.tag != "resource_ref" })
+	}
+	out, rest := map[childKey][]childKey{}, members(is)
+	isNextNew := func() bool { return len(rest) > 0 && was.at[rest[0]] == nil }
+	old := members(was)
+	for i, k := range old {
+		if is.at[k] != nil {
+			rest = members(is)
+			rest = rest[slices.Index(rest, k)+1:]
+			continue
+		}
+		// The last of several adjacent removed members gets all remaining new ones.
+		isLast := i+1 == len(old) || is.at[old[i+1]] != nil
+		for isNextNew() && (isLast || len(out[k]) == 0) {
+			out[k], rest = append(out[k], rest[0]), rest[1:]
+		}
+	}
+	return out
+}
+
+// mergeReplacements renames the members that the change has replaced, and updates here accordingly. For each member that
+// the other side has replaced, it returns the last of the replacing elements.
+func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
+	if now.Tag != "group" && now.Tag != "resource_set" {
+		return nil
+	}
+	theirs := map[childKey]*etree.Element{}
+	for k, added := range replacements(was, here) {
+		theirs[k] = here.at[added[len(added)-1]]
+	}
+	for k, added := range replacements(was, is) {
+		if e := here.at[k]; e != nil && here.at[added[0]] == nil {
+			document.Set(e, "id", added[0].name)
+			here.at[k], here.at[added[0]], m.added[e] = nil, e, true
+		}
+	}
+	return theirs
+}
