@@ -84,11 +84,6 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
 }
 
-// findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
-func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
-	return probe.Params["CRM_meta_promoted_max"] != "" && (res.ExitCode == outcome.OK || res.ExitCode == outcome.Degraded)
-}
-
 // opToRun returns the operation to pass to the agent for e. For a second probe, it substitutes the agent
 // and parameters that the resource was last active with, and subtracts the first probe's duration from the
 // timeout.
@@ -108,7 +103,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
 // found the resource stopped, or if it failed after an earlier probe or stop had already failed. Repeated failures
 // suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
-// running a cleanup. That exception does not apply to a running instance of a promotable clone.
+// running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole].
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	if e.firstProbe == nil {
 		return res
@@ -117,10 +112,7 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	case res.ExitCode == outcome.NotRunning:
 		return *e.firstProbe
 	case findsUnpromoted(e.op, *e.firstProbe):
-		// The second probe only had to check the role. If it failed, the instance may be promoted.
-		if findsUnpromoted(e.op, res) {
-			return *e.firstProbe
-		}
+		return c.chooseRole(*e.firstProbe, res)
 	case c.instances[e.op.Resource].Failed && !res.ShowsActive():
 		return *e.firstProbe
 	}

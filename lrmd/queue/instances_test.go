@@ -4,7 +4,9 @@
 package queue
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,6 +146,29 @@ func TestProbeWithNewParametersAlsoLooksForTheOldRole(t *testing.T) {
 		out := c.Finished(0, again.Run, lrmd.Result{ExitCode: second})
 		if res := out[len(out)-1].(Report).Result; res.ExitCode != second || res.Op.Params["device"] != device {
 			t.Errorf("got %+v, want exit code %d for the device %s", res, second, device)
+		}
+	}
+}
+
+func TestFailedRoleCheckIsAnErrorOnlyIfInstanceMayBePromoted(t *testing.T) {
+	promotable := func(action, device string) lrmd.Op {
+		op := operation(action, device)
+		op.Params["CRM_meta_promoted_max"] = "1"
+		return op
+	}
+	failures := []lrmd.Result{{ExitCode: 1}, {ExitCode: 5}, {ExitCode: 6}, {ExitCode: 1, Status: lrmd.StatusTimeout}}
+	for actions, want := range map[string]lrmd.ExitCode{"start": 0, "start promote": 1, "start promote demote": 0} {
+		c := New(DefaultConfig(1))
+		for action := range strings.FieldsSeq(actions) {
+			runToEnd(t, c, promotable(action, "old"), 0)
+		}
+		for i, failure := range failures {
+			submit(t, c, promotable("monitor", fmt.Sprint("new", i)))
+			c.Finished(0, c.lastRun, lrmd.Result{})
+			out := c.Finished(0, c.lastRun, failure)
+			if res := out[len(out)-1].(Report).Result; res.ExitCode != want || res.Status != lrmd.StatusDone {
+				t.Errorf("%s, failure %d: got %+v, want exit code %d", actions, i, res, want)
+			}
 		}
 	}
 }

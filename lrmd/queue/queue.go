@@ -32,7 +32,8 @@ type Core struct {
 	history    map[Key]lrmd.Result
 	requests   requestTracker
 	instances  lrmd.Instances
-	blocked    map[string]int // number of unkillable processes, by resource
+	unpromoted map[string]bool // the instances that were last started or demoted by this process
+	blocked    map[string]int  // number of unkillable processes, by resource
 	out        []Output
 }
 
@@ -97,7 +98,7 @@ func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
-		blocked: map[string]int{}, instances: lrmd.Instances{},
+		blocked: map[string]int{}, instances: lrmd.Instances{}, unpromoted: map[string]bool{},
 		requests: newRequestTracker(maxEnded),
 		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
@@ -284,6 +285,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r := c.resources[e.op.Resource]
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
+	c.observeRole(res)
 	if c.needsSecondProbe(e, res) {
 		// Start the second probe at once, in the concurrency slot that the first one has just freed, so
 		// that both finish within the operation's timeout.

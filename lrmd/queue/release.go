@@ -13,6 +13,7 @@ func (c *Core) Release(now time.Duration) []Output { return c.Forget(now, "") }
 func (c *Core) Disown(now time.Duration, name string) []Output {
 	c.forget(now, name)
 	c.instances.Disown(name)
+	delete(c.unpromoted, name)
 	c.emit(Save{Change{Disowned: name}})
 	c.dispatch(now)
 	return c.takeOutputs()

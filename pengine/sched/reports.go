@@ -81,7 +81,7 @@ func (r *rsc) isPromotionNeededBy(set map[*rsc]bool) bool {
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
-	for other := range set { // any order: the result only says whether one matches
+	for other := range set { // any order: one match is enough
 		if followers[nil] || other.top() != r.top() && followers[other.top()] {
 			return true
 		}

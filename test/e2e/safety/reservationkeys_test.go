@@ -34,7 +34,7 @@ case $verb in
 esac
 `
 
-// installSCSIAgent gives a node a copy of Debian's fence_scsi that uses a simulated disk and the node's own directories.
+// installSCSIAgent installs a copy of Debian's fence_scsi that uses a simulated disk and the node's own directories.
 func (c *cluster) installSCSIAgent(node int) {
 	c.t.Helper()
 	agent, err := os.ReadFile("/usr/sbin/fence_scsi")

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package queue
+
+import (
+	"cmp"
+
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A probe with changed parameters can find a promoted instance but miss its role, so the role is checked again with the
+// earlier parameters. This file decides what to report after that check.
+
+// findsUnpromoted reports whether a probe has found an instance of a promotable clone running, but not promoted.
+func findsUnpromoted(probe lrmd.Op, res lrmd.Result) bool {
+	return probe.Params["CRM_meta_promoted_max"] != "" && (res.ExitCode == outcome.OK || res.ExitCode == outcome.Degraded)
+}
+
+func showsPromoted(res lrmd.Result) bool {
+	return res.ExitCode == outcome.RunningPromoted || res.ExitCode == outcome.FailedPromoted || res.ExitCode == outcome.DegradedPromoted
+}
+
+// observeRole updates the set of instances that are known to be unpromoted.
+func (c *Core) observeRole(res lrmd.Result) {
+	switch action := res.Op.Action; {
+	case (action == "start" || action == "demote") && res.Status == lrmd.StatusDone && findsUnpromoted(res.Op, res):
+		c.unpromoted[res.Op.Resource] = true
+	case showsPromoted(res), action != "monitor" && res.Op.ShowsState():
+		delete(c.unpromoted, res.Op.Resource)
+	}
+}
+
+// chooseRole returns the result of a probe that has found an unpromoted instance, given the check of its role.
+//
+// If the check has failed and the instance may be promoted, the result is a generic error. The check's own failure must
+// not be reported, because it could count as "stopped", stop the whole clone, or be repeated with the old parameters.
+func (c *Core) chooseRole(probe, check lrmd.Result) lrmd.Result {
+	check.Op.Timeout = probe.Op.Timeout
+	switch {
+	case showsPromoted(check):
+	case findsUnpromoted(probe.Op, check), c.unpromoted[probe.Op.Resource]:
+		return probe
+	default:
+		check.ExitReason = "the resource is running, but its role cannot be checked with its earlier parameters: " +
+			cmp.Or(check.ExitReason, check.ExitCode.Word())
+		check.ExitCode, check.Status = outcome.GenericError, lrmd.StatusDone
+	}
+	return check
+}
