@@ -48,6 +48,8 @@ type watchdog struct {
 	offered   bool          // a DC has invited this controller to join
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
+	// failedArmed is set if the watchdog failed while it was armed. A timer in the executor then replaces it.
+	failedArmed bool
 	// resourcesMigrate is set once this controller knows that live migrations are possible.
 	resourcesMigrate bool
 	// The orders field lists the commands to fence this node by its watchdog. A command is removed when the cause of
@@ -167,12 +169,14 @@ func (l *Node) watchdogTick() {
 		timeout = w.promised
 	}
 	l.dropUnneededOrders()
-	if timeout > 0 || w.armed > 0 {
+	if w.failedArmed && !l.isReliedOn(byWatchdog) {
+		l.feedWatchdog(0) // The record is retracted, so stop the executor's timer.
+	} else if timeout > 0 || w.armed > 0 {
 		l.feedWatchdog(timeout)
 	}
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
-	w.timerSet = timeout > 0 || w.armed > 0 || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
+	w.timerSet = timeout > 0 || w.armed > 0 || w.promised > 0 || w.failedArmed || w.note != "" || len(w.waits) > 0 || !shown
 	if w.timerSet {
 		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedInterval})
 	}
@@ -268,6 +272,7 @@ func (l *Node) Fed(ev step.Fed) {
 		}
 		w.armed, w.promised, w.note = 0, 0, ev.Err.Error()
 	}
+	w.failedArmed = ev.Timeout > 0 && w.armed == 0 && (wasArmed > 0 || w.failedArmed)
 	if w.armed != wasArmed && !l.leaving {
 		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
 	}

@@ -67,7 +67,7 @@ type Guard struct {
 	claims       claims        // guarded by mu
 	refusal      refusal       // guarded by mu
 	deadline     time.Duration // guarded by mu; when the watchdog is due, or 0
-	lastDeadline time.Duration // guarded by mu; like deadline, but kept when a feed fails
+	lastDeadline time.Duration // guarded by mu; the deadline of the last successful feed
 	name         string        // guarded by mu; name of the watchdog
 	watcher      *sbd.Watcher  // guarded by mu; nil unless disks are being monitored
 	settings     sbd.Settings  // guarded by mu
@@ -128,10 +128,17 @@ func (g *Guard) feedLocked(who int, timeout, now time.Duration) error {
 	return err
 }
 
+// feedDeviceLocked feeds the device. If an armed device fails, the executor's timer takes its place until the watchdog is
+// disarmed, because the other nodes still expect a reset.
 func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
-	g.deadline = 0 // A device that refuses a timeout is disarmed.
-	if g.name, err = g.Watchdog(timeout); err == nil && timeout > 0 {
+	g.name, err = g.Watchdog(timeout)
+	switch {
+	case timeout == 0 || errors.Is(err, errBadTimeout): // A device that refuses a timeout is disarmed.
+		g.deadline = 0
+	case err == nil:
 		g.deadline, g.lastDeadline = now+timeout, now+timeout
+	case g.deadline > 0:
+		g.deadline = now + timeout
 	}
 	g.scheduleResetLocked(now)
 	return err
