@@ -58,6 +58,9 @@ type orderSide struct {
 // active before it can start.
 type requirements map[orderSide][]orderSide
 
+// relRequired has the relations that make the first action of an ordering a prerequisite of the second.
+const relRequired = relUnrunnableFirstBlocks | relAsymmetric | relMinRunnable
+
 func (s *scheduler) startRequirements() requirements {
 	side := func(r *rsc, a *action, key string) (orderSide, bool) {
 		if r == nil {
@@ -68,7 +71,7 @@ func (s *scheduler) startRequirements() requirements {
 	}
 	needs := requirements{}
 	for _, o := range s.orderings {
-		if o.rel&(relUnrunnableFirstBlocks|relAsymmetric|relMinRunnable) == 0 || o.then.hasAncestor(o.first) {
+		if o.rel&relRequired == 0 || o.then.hasAncestor(o.first) {
 			continue
 		}
 		first, ok1 := side(o.first, o.firstAction, o.firstKey)
@@ -128,9 +131,15 @@ func (s *scheduler) connectBeforeProbing() {
 		if start == nil || !s.isInCycle(start) {
 			continue
 		}
-		s.skipProbes(start, n, false)
+		isIdle := !n.RemoteInUse && !n.HistoryLost(s.c)
+		avoidsNode := func(r *rsc) bool {
+			place := r.allowed.get(n)
+			return place == nil || place.score < 0
+		}
+		// A negative score does not prove that a resource is absent, so give up the optional orders before such a probe.
+		s.skipProbes(start, n, func(r *rsc) bool { return avoidsNode(r) && (isIdle || !r.mayHaveBeenAllowedOn(n)) })
 		s.skipOptionalOrders(start)
-		s.skipProbes(start, n, !n.RemoteInUse && !n.HistoryLost(s.c))
+		s.skipProbes(start, n, func(r *rsc) bool { return avoidsNode(r) || isIdle })
 		if s.isInCycle(start) {
 			s.warnOfBlock("the connection to " + n.Name +
 				" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
@@ -156,35 +165,44 @@ func (s *scheduler) predecessors(a *action) map[*action]bool {
 func (s *scheduler) isInCycle(a *action) bool { return s.predecessors(a)[a] }
 
 // skipProbes breaks cycles in which the start of a remote connection indirectly waits for a probe that needs the same
-// connection. It removes the wait for the probe, but only if the probed resource is not allowed on the remote node,
-// or if the node is known to be idle.
-func (s *scheduler) skipProbes(start *action, n *node, idle bool) {
+// connection. It removes the wait for the probe of each resource that is assumed not to run on the node.
+func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool) {
 	for a := range s.predecessors(start) { // any order: the orderings are independent of each other
 		for _, in := range a.before {
 			probe := in.action
 			if probe.node != n || probe.rsc == nil || !probe.isProbe() || probe.is(beforeReconnect) {
 				continue
 			}
-			if place := probe.rsc.allowed.get(n); idle || place == nil || place.score < 0 {
+			if isAbsent(probe.rsc) {
 				in.rel = 0
 			}
 		}
 	}
 }
 
-// skipOptionalOrders removes an optional ordering if it delays the start of a connection or its
-// container and is part of a cycle.
+// skipOptionalOrders removes an optional or serializing ordering if it is part of a cycle, and delays a connection, its
+// container or one of their prerequisites. Two serialized actions still do not overlap, because the cycle orders them
+// the other way round.
 func (s *scheduler) skipOptionalOrders(start *action) {
-	starts := []*action{start}
-	if l := start.rsc.launcher; l != nil {
-		starts = append(starts, l.findTask(taskStart, nil, false)...)
+	needs := s.startRequirements()
+	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))
+	activates := func(a *action) bool {
+		return a.rsc != nil && slices.Contains([]string{taskStart, taskStarted, taskPromote, taskPromoted}, a.task)
 	}
-	for _, a := range starts {
+	var skipped []*orderingEdge
+	for a := range s.predecessors(start) { // any order: nothing changes until the loop has ended
+		if !activates(a) || !slices.Contains(needed, a.rsc) {
+			continue
+		}
 		for _, in := range a.before {
-			activates := slices.Contains([]string{taskStart, taskStarted, taskPromote, taskPromoted}, in.action.task)
-			if in.rel == relOrdered && activates && s.predecessors(in.action)[start] {
-				in.rel = 0
+			isOptional := in.rel == relOrdered || in.rel&^relOrdered == relSerialize
+			if isOptional && activates(in.action) && !slices.Contains(needed, in.action.rsc) && in.action.rsc.top() != a.rsc.top() &&
+				s.predecessors(in.action)[start] {
+				skipped = append(skipped, in)
 			}
 		}
+	}
+	for _, in := range skipped {
+		in.rel = 0
 	}
 }

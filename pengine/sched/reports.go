@@ -66,29 +66,32 @@ func (r *rsc) addDependencies(set map[*rsc]bool, needs requirements) {
 	}
 }
 
-// isPromotionNeededBy reports whether any resource in a set may be unable to start until r's clone is promoted.
-func (r *rsc) isPromotionNeededBy(set map[*rsc]bool) bool {
-	followers := map[*rsc]bool{} // The key nil stands for a resource set.
-	for _, o := range r.s.orderings {
-		switch {
-		case o.first == nil || o.first.top() != r.top() || taskOf(o.firstAction, o.firstKey) != taskPromote:
-		case o.then == nil:
-			followers[nil] = true
-		default:
-			followers[o.then.top()] = true
-		}
-	}
+// isPromotionNeededBy reports whether any resource in a set is unable to start until r's clone is promoted.
+func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
 	followsPromoted := func(c *colocation) bool {
 		return c.score >= infinity && c.primaryRole == status.RolePromoted && c.primary.top() == r.top()
 	}
+	// The map holds the set's resources, their ancestors, and the pseudo actions that any of them wait for.
+	awaited := map[orderSide]bool{}
 	for other := range set { // any order: one match is enough
-		if followers[nil] || other.top() != r.top() && followers[other.top()] {
-			return true
-		}
 		for x := other; x != nil; x = x.parent {
 			if slices.ContainsFunc(x.thisWith, followsPromoted) {
 				return true
 			}
+			awaited[orderSide{rsc: x}] = x.top() != r.top()
+			for _, first := range needs[orderSide{rsc: x}] {
+				if first.rsc == nil {
+					awaited[first] = true
+				}
+			}
+		}
+	}
+	for _, o := range r.s.orderings {
+		if o.rel&relRequired == 0 || o.first == nil || o.first.top() != r.top() || taskOf(o.firstAction, o.firstKey) != taskPromote {
+			continue
+		}
+		if awaited[orderSide{rsc: o.then}] || awaited[orderSide{pseudo: o.thenAction}] {
+			return true
 		}
 	}
 	return false

@@ -117,10 +117,18 @@ xml constraints <rsc_location id="l" rsc="c" resource-discovery="never"><rule id
 		`<expression id="e2" attribute="ready" operation="not_defined"/></rule></rsc_location>
 `
 	const address = "primitive net\nlocation local net far -INFINITY\ncolocation near far net INFINITY\n"
+	afterAnyPromotion := func(then string) string {
+		return address + `primitive app
+colocation beside far c INFINITY
+xml constraints <rsc_order id="o"><resource_set id="s1" action="promote" require-all="false" sequential="false"><resource_ref id="c"/>` +
+			`</resource_set><resource_set id="s2" action="start"><resource_ref id="` + then + `"/></resource_set></rsc_order>`
+	}
 	for constraints, want := range map[string]bool{
-		"colocation near far c INFINITY":                        false,
-		"colocation near far c INFINITY with-rsc-role=Promoted": true,
-		"order o c far": false,
+		afterAnyPromotion("app"):                                         false,
+		afterAnyPromotion("net"):                                         true,
+		"colocation near far c INFINITY":                                 false,
+		"colocation near far c INFINITY with-rsc-role=Promoted":          true,
+		"order o c far":                                                  false,
 		"order o c far first-action=promote then-action=start":           true,
 		address + "order o c net":                                        false,
 		address + "order o c net first-action=promote then-action=start": true,
@@ -133,5 +141,19 @@ xml constraints <rsc_location id="l" rsc="c" resource-discovery="never"><rule id
 		if promotes != want || !connects {
 			t.Errorf("%s: promotes: %t, want %t; connects: %t", constraints, promotes, want, connects)
 		}
+	}
+}
+
+func TestOptionalOrderDoesNotSkipProbeOnRemoteNode(t *testing.T) {
+	const config = entryOfFar + `primitive far ocf:pacemaker:remote
+primitive link
+location l1 link far -INFINITY
+order route link far
+primitive p
+location l2 p n1 100
+location l3 p far -10
+order o p `
+	for _, order := range []string{"far kind=Optional", "link kind=Optional", "link kind=Serialize"} {
+		scheduleOnTwoNodes(t, "", config+order).checkOrder(t, "p_monitor_0@far", "p_start_0@n1")
 	}
 }

@@ -169,7 +169,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			case !mayRun:
 			case !mustStart:
 				hidden = append(hidden, r)
-			case !r.isPromotionNeededBy(needed):
+			case !r.isPromotionNeededBy(needed, needs):
 				startOnly = append(startOnly, r)
 			}
 		}
