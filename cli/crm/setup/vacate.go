@@ -12,7 +12,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/pengine/status"
 )
 
@@ -64,10 +63,18 @@ func (c Cluster) readCIB(ctx context.Context, host string) (*etree.Element, erro
 // checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
 // device would cut off the wrong node, and report success, once an earlier entry has been removed.
 func checkStableKeys(root *etree.Element, now time.Time) error {
-	for _, d := range fencing.Registered(root, now, "") {
-		if d.Agent == "fence_scsi" && d.Params["key"] == "" && d.Params["key_value"] != "hash" {
+	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
+	if err != nil {
+		return fmt.Errorf("cannot read the CIB: %w", err)
+	}
+	for e := range document.All(document.Section(root, "resources"), "primitive") { // The keys of a stopped device stay on the disk.
+		r := cluster.FindResource(document.ID(e), status.MatchBasename)
+		if r == nil || document.Get(r.XML, "type") != "fence_scsi" {
+			continue
+		}
+		if params := cluster.Params(r, nil); params["key"] == "" && params["key_value"] != "hash" {
 			return fmt.Errorf("%s derives its keys from positions in the node list, and would fence the wrong nodes afterward: "+
-				"first run 'crm resource param %[1]s set key_value hash', which restarts the resources that require unfencing", d.ID)
+				"while it is started, run 'crm resource param %[1]s set key_value hash', which restarts the resources that need it", r.XMLID())
 		}
 	}
 	return nil

@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The keys of a stopped device stay on the disk, so a removal shifts them too.
+func TestKeysOfStoppedDeviceAreChecked(t *testing.T) {
+	for _, role := range []string{"Started", "Stopped"} {
+		root, err := document.Parse([]byte(`<cib><configuration><resources><primitive id="disk" class="stonith" type="fence_scsi">` +
+			`<meta_attributes id="m"><nvpair id="r" name="target-role" value="` + role + `"/></meta_attributes>` +
+			`</primitive></resources></configuration><status/></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if checkStableKeys(root, time.Time{}) == nil {
+			t.Errorf("%s: the removal is allowed", role)
+		}
+	}
+}
