@@ -13,12 +13,14 @@ import (
 
 // The members of a group or resource set start in the order in which they are listed. Renaming or grouping a resource
 // replaces one member with another, and the new one must keep its place among the members that the other side added.
+// Positions alone do not prove which member replaces which, so such a merge also counts as a conflict.
+
+func members(s siblings) []childKey {
+	return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return k.tag != tagMember && k.tag != "resource_ref" })
+}
 
 // replacements maps each removed member to the members that were added in its place.
 func replacements(was, is siblings) map[childKey][]childKey {
-	members := func(s siblings) []childKey {
-		return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return k.tag != tagMember && k.tag != "resource_ref" })
-	}
 	out, rest := map[childKey][]childKey{}, members(is)
 	isNextNew := func() bool { return len(rest) > 0 && was.at[rest[0]] == nil }
 	old := members(was)
@@ -42,6 +44,14 @@ func replacements(was, is siblings) map[childKey][]childKey {
 func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
 	if now.Tag != "group" && now.Tag != "resource_set" {
 		return nil
+	}
+	isReplaced := len(replacements(was, is))+len(replacements(was, here)) > 0
+	old, wanted, present := members(was), members(is), members(here)
+	if isReplaced && !slices.Equal(old, wanted) && !slices.Equal(old, present) && !slices.Equal(wanted, present) {
+		m.recordConflict(now, "", false)
+	}
+	if !slices.Equal(was.commonKeys(here, here), here.commonKeys(was, was)) {
+		return nil // The other side has moved members, so their places say nothing.
 	}
 	theirs := map[childKey]*etree.Element{}
 	for k, added := range replacements(was, here) {

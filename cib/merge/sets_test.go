@@ -51,7 +51,7 @@ func TestReplacedMemberKeepsItsPlace(t *testing.T) {
 	} {
 		for ours, theirs := range map[string]string{c.one: c.other, c.other: c.one} {
 			got, conflicts := Diff(withOrder("abd"), withOrder(ours)).Apply(withOrder(theirs))
-			if !document.Equal(got, withOrder(c.want)) || len(conflicts) > 0 {
+			if !document.Equal(got, withOrder(c.want)) || len(conflicts) != 1 {
 				t.Errorf("%q and %q: got the conflicts %v and\n%s", ours, theirs, conflicts, document.Format(got))
 			}
 		}

@@ -53,11 +53,11 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 
 // repairConstraints handles the restored constraints that name a resource that a later change has deleted or renamed.
 // It takes the documents from before and after the rollback, and modifies the latter. It returns the IDs of the
-// constraints that keep their current version.
+// constraints that keep their current version, and the dropped references in the form CONSTRAINT.RESOURCE.
 //
 // If the current version is invalid after the rollback too, the missing resources are taken out of the restored one.
-// If one of them may have been renamed, that could break its order, so the document is left invalid instead.
-func repairConstraints(root, next *etree.Element) (kept []string) {
+// If the current version may name one of them by a new ID, that could break its order, so the document is left invalid.
+func repairConstraints(root, next *etree.Element) (kept, dropped []string) {
 	had, has := elementsByID(root), elementsByID(next)
 	isGone := func(id string) bool { return has[id] == nil }
 	section := document.Section(next, "constraints")
@@ -71,10 +71,15 @@ func repairConstraints(root, next *etree.Element) (kept []string) {
 			section.RemoveChild(e)
 			kept = append(kept, document.ID(e))
 		case !slices.ContainsFunc(namedBy(current), func(id string) bool { return !isGone(id) && !slices.Contains(named, id) }):
+			for _, id := range named {
+				if isGone(id) {
+					dropped = append(dropped, document.ID(e)+"."+id)
+				}
+			}
 			dropReferences(e, isGone)
 		}
 	}
-	return kept
+	return kept, dropped
 }
 
 // namedBy returns the IDs of the resources that a constraint names. The constraint may be nil.

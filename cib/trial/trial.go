@@ -171,9 +171,9 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	for _, c := range conflicts {
 		lost = append(lost, c.String())
 	}
-	kept := repairConstraints(root, next)
+	kept, dropped := repairConstraints(root, next)
 	lost = slices.DeleteFunc(lost, func(id string) bool { return slices.Contains(kept, id) })
-	lost = append(lost, dropDependents(root, next)...)
+	lost = slices.Concat(lost, dropped, dropDependents(root, next))
 	if faults := schema.Validate(next, nil); len(faults) > 0 {
 		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/trial"
 	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
 )
@@ -74,7 +75,16 @@ func (sh *shell) printReminders(ctx context.Context) {
 			sh.info("%s is left over from a move or a ban; `crm resource clear` removes it", id)
 		}
 	}
-	sh.warnUnconfirmed(root)
+	if _, isPending := trial.Pending(root); !isPending {
+		return
+	}
+	// Checking whether the rollback is possible needs the whole CIB.
+	if res, err = store.Do(ctx, cib.Request{Op: cib.OpQuery}); err != nil {
+		return
+	}
+	if root, err = document.Parse(res.Output); err == nil {
+		sh.warnUnconfirmed(root)
+	}
 }
 
 func verifyCluster(ctx context.Context, sh *shell, args []string) error {

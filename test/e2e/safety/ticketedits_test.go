@@ -21,6 +21,7 @@ func chainCluster(t *testing.T, order string) *cluster {
 		order += fmt.Sprintf("\nprimitive %s ocf:test:service params mark=%[1]s", id)
 	}
 	c.loadConfig(1, order)
+	c.awaitIdle(1) // Callers rewrite the agent, which would fail a running probe.
 	return c
 }
 
