@@ -15,6 +15,8 @@ import (
 // replaces one member with another, and the new one must keep its place among the members that the other side added.
 // Positions alone do not prove which member replaces which, so such a merge also counts as a conflict.
 
+func hasOrderedMembers(e *etree.Element) bool { return e.Tag == "group" || e.Tag == "resource_set" }
+
 func members(s siblings) []childKey {
 	return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return k.tag != tagMember && k.tag != "resource_ref" })
 }
@@ -42,13 +44,16 @@ func replacements(was, is siblings) map[childKey][]childKey {
 // mergeReplacements renames the members that the change has replaced, and updates here accordingly. For each member that
 // the other side has replaced, it returns the last of the replacing elements.
 func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) map[childKey]*etree.Element {
-	if now.Tag != "group" && now.Tag != "resource_set" {
+	if !hasOrderedMembers(now) {
 		return nil
 	}
 	isReplaced := len(replacements(was, is))+len(replacements(was, here)) > 0
 	old, wanted, present := members(was), members(is), members(here)
 	if isReplaced && !slices.Equal(old, wanted) && !slices.Equal(old, present) && !slices.Equal(wanted, present) {
 		m.recordConflict(now, "", false)
+	}
+	if slices.Equal(old, present) {
+		return nil // The change alone determines the places.
 	}
 	if !slices.Equal(was.commonKeys(here, here), here.commonKeys(was, was)) {
 		return nil // The other side has moved members, so their places say nothing.
@@ -64,4 +69,41 @@ func (m *merger) mergeReplacements(now *etree.Element, was, is, here siblings) m
 		}
 	}
 	return theirs
+}
+
+// precedence returns a function that reports whether a list of siblings has both members, in the given order.
+func precedence(s siblings) func(a, b childKey) bool {
+	place := map[childKey]int{}
+	for i, k := range s.keys {
+		place[k] = i + 1
+	}
+	return func(a, b childKey) bool { return place[a] > 0 && place[a] < place[b] }
+}
+
+// sortMembers orders the merged members so that each pair keeps the order that it has on either side, unless the other
+// side has swapped that pair. If there is no such order, it records a conflict and moves nothing.
+func (m *merger) sortMembers(now *etree.Element, was, is, here siblings) {
+	if !hasOrderedMembers(now) {
+		return
+	}
+	base, ours, theirs := precedence(was), precedence(is), precedence(here)
+	mustPrecede := func(a, b childKey) bool {
+		isSwapped := base(a, b) && (ours(b, a) || theirs(b, a))
+		return !isSwapped && (ours(a, b) || theirs(a, b))
+	}
+	merged := childrenOf(now)
+	rest, sorted := members(merged), slices.Clone(now.Child)
+	for _, place := range members(merged) {
+		next := slices.IndexFunc(rest, func(b childKey) bool {
+			return !slices.ContainsFunc(rest, func(a childKey) bool { return mustPrecede(a, b) })
+		})
+		if next < 0 {
+			m.recordConflict(now, "", false)
+			return
+		}
+		sorted[merged.at[place].Index()] = merged.at[rest[next]]
+		rest = slices.Delete(rest, next, next+1)
+	}
+	now.Child = sorted
+	now.ReindexChildren()
 }

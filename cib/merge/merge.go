@@ -154,6 +154,7 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 			at = e.Index() + 1
 		}
 	}
+	m.sortMembers(now, was, is, here)
 }
 
 func (m *merger) mergeAttributes(now, before, after *etree.Element) {

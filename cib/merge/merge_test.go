@@ -50,6 +50,8 @@ func TestApplyMergesChangesAndReportsConflicts(t *testing.T) {
 		{"a:x=1", "a", "a:x=1:y=2", "a:y=2", "[]"},
 		{"a b", "g( a b )", "a:x=1 b", "g( a:x=1 b )", "[]"},
 		{"g( a b )", "g( b a )", "g( a b #last c )", "g( b a #last c )", "[]"},
+		{"g( b #note )", "g( #note a )", "g( b #note )", "g( #note a )", "[]"},
+		{"g( #note a b )", "g( #note c a b )", "g( a b #note )", "g( c a #note b )", "[]"},
 		{"a:x=1", "a:x=2", "a:x=3", "a:x=2", "[a.x]"},
 		{"", "a:x=1", "a:y=1", "a:x=1", "[a]"},
 		{"a b", "b", "a:x=1 b", "b", "[a]"},

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package merge
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// arrangements returns every order of every subset of the words.
+func arrangements(words []string) []string {
+	out := []string{""}
+	for i, w := range words {
+		for _, rest := range arrangements(slices.Concat(words[:i], words[i+1:])) {
+			out = append(out, w+" "+rest)
+		}
+	}
+	return out
+}
+
+// startOrder concatenates the IDs of the group's members.
+func startOrder(root *etree.Element) string {
+	var out strings.Builder
+	for e := range document.Children(document.ByID(root, "group", "g"), "primitive") {
+		out.WriteString(document.ID(e))
+	}
+	return out.String()
+}
+
+// inventedOrder returns two members whose merged order contradicts one side, although the other side did not ask for it.
+func inventedOrder(base, ours, theirs, merged string) string {
+	for i, x := range merged {
+		for _, y := range merged[i+1:] {
+			precedes := func(order string, a, b rune) bool {
+				_, rest, _ := strings.Cut(order, string(a))
+				return strings.ContainsRune(rest, b)
+			}
+			isSwapped := precedes(base, y, x) && (precedes(ours, x, y) || precedes(theirs, x, y))
+			if !isSwapped && (precedes(ours, y, x) || precedes(theirs, y, x)) {
+				return string(x) + string(y)
+			}
+		}
+	}
+	return ""
+}
+
+func TestEveryGroupMergeKeepsOrderOrReportsConflict(t *testing.T) {
+	edits := arrangements([]string{"a", "b", "c", "#note"})
+	for _, b := range []string{"a", "a b", "a b c", "#note a", "a #note", "#note a b", "a #note b", "a b #note", "a #note b c"} {
+		base := build("g( " + b)
+		for _, o := range edits {
+			ours := build("g( " + o)
+			change := Diff(base, ours)
+			if got, conflicts := change.Apply(base); !document.Equal(got, ours) || len(conflicts) > 0 {
+				t.Fatalf("changing %q to %q gives conflicts %v and:\n%s", b, o, conflicts, document.Format(got))
+			}
+			for _, h := range edits {
+				theirs := build("g( " + h)
+				got, conflicts := change.Apply(theirs)
+				pair := inventedOrder(startOrder(base), startOrder(ours), startOrder(theirs), startOrder(got))
+				if pair != "" && len(conflicts) == 0 {
+					t.Fatalf("merging the edits %q and %q of %q gives the order %s without a conflict", o, h, b, pair)
+				}
+			}
+		}
+	}
+}
