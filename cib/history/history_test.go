@@ -203,6 +203,9 @@ func TestUndoDoesNotGuessThePositionOfAGroupMember(t *testing.T) {
 		}
 		return root
 	}
+	if _, err := Undo(withGroup("cda"), withGroup("ac"), withGroup("ca")); !errors.Is(err, ErrConflict) {
+		t.Errorf("undoing a swap around a new member: got %v, want a conflict", err)
+	}
 	for now, want := range map[string]error{"abe": nil, "be": nil, "abce": ErrConflict} {
 		if _, err := Undo(withGroup(now), withGroup("abd"), withGroup("abe")); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", now, err, want)

@@ -46,8 +46,8 @@ func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
-	// Shells number fencing levels and resource sets by position, so a later edit may have given their IDs to others.
-	isPositional := now.Tag == "fencing-level" || document.Child(now, "resource_set") != nil
+	// Shells number fencing levels, resource sets and rules by position, so a later edit may have reassigned their IDs.
+	isPositional := now.Tag == "fencing-level" || document.Child(now, "resource_set") != nil || document.Child(now, "rule") != nil
 	if isPositional && !document.Equal(now, after) && !document.Equal(now, before) {
 		u.recordConflict(now, "was modified again")
 		return
@@ -112,10 +112,12 @@ func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...st
 // restoresInPlace reports whether an undo knows where the members that it restores to a group belong. It does not
 // know that if a later change has added members.
 func restoresInPlace(was, is, here childList) bool {
-	hasOwnMember := func(l, a, b childList) bool {
-		return slices.ContainsFunc(l.keys, func(k childKey) bool { return k.tag == "primitive" && a.at[k] == nil && b.at[k] == nil })
-	}
 	return !hasOwnMember(was, is, here) || !hasOwnMember(here, was, is)
+}
+
+// hasOwnMember reports whether the first version of a group has a member that neither of the others has.
+func hasOwnMember(l, a, b childList) bool {
+	return slices.ContainsFunc(l.keys, func(k childKey) bool { return k.tag == "primitive" && a.at[k] == nil && b.at[k] == nil })
 }
 
 // revertAddition removes an element that the change added.
@@ -166,6 +168,10 @@ func (u *undoer) revertOrder(now *etree.Element, was, is childList) {
 	}
 	if !slices.Equal(present, changed) {
 		u.recordConflict(now, "was reordered again")
+		return
+	}
+	if now.Tag == "group" && hasOwnMember(here, was, is) {
+		u.recordConflict(now, "has new members, whose positions in the restored order are unknown")
 		return
 	}
 	children := slices.Clone(now.Child)

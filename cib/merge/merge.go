@@ -126,8 +126,11 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 	}
 	m.mergeAttributes(now, before, after)
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
-	if now.Tag == "fencing-topology" {
+	switch now.Tag {
+	case "fencing-topology":
 		keyLevelsByName(&was, &is, &here)
+	case tagPool:
+		is = m.dropRivalRenames(was, is, here)
 	}
 	m.mergeOrder(now, was, is, here)
 	theirs := m.mergeReplacements(now, was, is, here)

@@ -4,6 +4,8 @@
 package merge
 
 import (
+	"slices"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
@@ -11,6 +13,7 @@ import (
 
 // Shells number resource sets by position, so one ID can name different sets in two versions of a constraint. Merging
 // them by ID could produce an order that neither side wrote, so a constraint with several sets is replaced as a whole.
+// The same applies to a constraint whose rules were changed.
 
 // attrWhole marks both versions of a constraint that a change holds in full. The changes that older releases stored
 // hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
@@ -20,7 +23,8 @@ func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set
 
 // mergeConstraint merges the change to a constraint.
 func (m *merger) mergeConstraint(now, before, after *etree.Element) {
-	if n := countSets(now); n <= 1 && countSets(before) == n && countSets(after) == n {
+	keepsRules := slices.EqualFunc(before.SelectElements("rule"), after.SelectElements("rule"), document.Equal)
+	if n := countSets(now); keepsRules && n <= 1 && countSets(before) == n && countSets(after) == n {
 		m.mergeElement(now, before, after)
 		return
 	}

@@ -36,7 +36,13 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 		next.root.RemoveChild(theirs)
 		return next, c.addUnseenConflicts(nil)
 	}
-	root, conflicts := merge.Diff(c.baseWithoutStated(), c.root).Apply(now)
+	root, conflicts := merge.Diff(c.base, c.root).Apply(now)
+	root, overwritten := c.applyStated(root)
+	for _, conflict := range overwritten {
+		if !slices.Contains(conflicts, conflict) {
+			conflicts = append(conflicts, conflict)
+		}
+	}
 	next.root = root
 	return next, c.addUnseenConflicts(conflicts)
 }

@@ -4,9 +4,12 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
@@ -47,22 +50,49 @@ func (c *Config) stateAttr(e *etree.Element, name, value string) {
 // longer count as changes in a rebase. Call it once the cluster has acknowledged these edits.
 func (c *Config) ForgetStated() { clear(c.stated) }
 
-// baseWithoutStated returns a copy of the original CIB for use as a merge base. Wherever the user has set an
-// attribute to the value that it already had, the copy holds a dummy value. The merge therefore treats these edits as
-// changes too.
-func (c *Config) baseWithoutStated() *etree.Element {
-	const unknown = "\x00" // XML does not allow this character
-	base, own := document.Clone(c.base), document.NewIndex(c.configuration())
-	for id, e := range document.NewIndex(document.Child(base, "configuration")) {
-		if !c.stated[id] || own[id] == nil || document.Path(own[id]) != document.Path(e) {
-			continue
-		}
+// applyStated writes the explicitly set values into a merged document, and reports a conflict for each value that was
+// different there. It does so by merging a change from dummy values to the stated ones.
+func (c *Config) applyStated(merged *etree.Element) (*etree.Element, []merge.Conflict) {
+	const unknown = "\x00" // XML does not allow this character.
+	blank := document.Clone(c.root)
+	for id, e := range document.NewIndex(document.Child(blank, "configuration")) {
 		for i, a := range e.Attr {
-			identifies := a.Key == "id" || a.Key == "name" // a merge matches elements by these attributes
-			if v, ok := document.Lookup(own[id], a.FullKey()); ok && v == a.Value && !identifies {
+			// A merge matches elements by these attributes.
+			identifies := a.Key == "id" || a.Key == "name" || e.Tag == "fencing-level" && a.Key != "devices"
+			if c.stated[id] && !identifies {
 				e.Attr[i].Value = unknown
 			}
 		}
 	}
-	return base
+	merged, conflicts := merge.Diff(blank, c.root).Apply(merged)
+	present := document.NewIndex(document.Child(merged, "configuration"))
+	for own := range document.All(c.configuration(), "") {
+		id := document.ID(own)
+		switch {
+		case !c.stated[id] || present[id] == nil:
+		case own.Tag == "group" && copyOrder(present[id], own, "primitive"):
+			conflicts = append(conflicts, merge.Conflict{Object: id})
+		case own.Tag == "resource_set" && copyOrder(present[id], own, "resource_ref"):
+			conflicts = append(conflicts, merge.Conflict{Object: document.ID(own.Parent())})
+		}
+	}
+	return merged, conflicts
+}
+
+// copyOrder sorts the members that dst shares with src as they are sorted in src. It reports whether any member moved.
+func copyOrder(dst, src *etree.Element, tag string) (moved bool) {
+	var shared []*etree.Element
+	var places []int
+	for member := range document.Children(src, tag) {
+		if e := document.ChildWith(dst, tag, "id", document.ID(member)); e != nil && !slices.Contains(shared, e) {
+			shared, places = append(shared, e), append(places, e.Index())
+		}
+	}
+	moved = !slices.IsSorted(places)
+	slices.Sort(places)
+	for i, e := range shared {
+		dst.Child[places[i]] = e
+	}
+	dst.ReindexChildren()
+	return moved
 }

@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func TestRebaseKeepsWhatEitherSideAskedFor(t *testing.T) {
+	const (
+		resources = "primitive a lsb:a;primitive b lsb:b;primitive c lsb:c;primitive f stonith:f;primitive h stonith:h;"
+		unrelated = "property batch-limit=7"
+	)
+	edit := func(c *Config, commands string) *Config {
+		c = New(document.Clone(c.root), nil)
+		for command := range strings.SplitSeq(commands, ";") {
+			if err := runCommands(c, command); err != nil {
+				t.Fatalf("%s: %v", command, err)
+			}
+		}
+		return c
+	}
+	for _, tc := range []struct{ base, ours, theirs, section, winner, conflicts string }{
+		{"fencing_topology alpha: f beta: f", "delete fencing_topology;fencing_topology pattern:.* f,h", unrelated, "fencing-topology", "ours", "[]"},
+		{"order o ( a b ) c", "delete o;order o ( a c ) b", unrelated, "constraints", "ours", "[]"},
+		{"group g a b", "delete g;group g a b c", "delete g;group g b a", "resources", "ours", "[g]"},
+		{"order o a b c", "delete o;order o a b c", "delete o;order o a c b", "constraints", "ours", "[o]"},
+		{unrelated, "rename a x", "rename a y", "resources", "theirs", "[x]"},
+		{
+			"location l a rule 5: x eq 1", "delete l;location l a rule -inf: x eq 1", "delete l;location l a rule 5: x eq 2 rule 5: x eq 1",
+			"constraints", "ours", "[l]",
+		},
+	} {
+		base := edit(begin(t), resources+tc.base)
+		sides := map[string]*Config{"ours": edit(base, tc.ours), "theirs": edit(base, tc.theirs)}
+		merged, conflicts := sides["ours"].Rebase(sides["theirs"].root)
+		got := merged.section(tc.section, false)
+		if !document.Equal(got, sides[tc.winner].section(tc.section, false)) || fmt.Sprint(conflicts) != tc.conflicts {
+			t.Errorf("%+v: got the conflicts %v and\n%s", tc, conflicts, document.Format(got))
+		}
+	}
+}

@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+)
+
+// runConfigure runs commands in one session of crm configure.
+func (c *cluster) runConfigure(commands string) {
+	c.t.Helper()
+	c.write("script.crm", 0o644, "configure\n"+commands+"\n")
+	c.t.Log(c.run(1, "crm -f "+c.path("script.crm")))
+}
+
+// An administrator replaces the levels of single nodes with one that cuts both supplies. Nobody else edits the levels.
+func TestCombinedEditsRemoveReplacedLevel(t *testing.T) {
+	t.Parallel()
+	for _, title := range []string{"control", "unrelated write", "unconfirmed commit"} {
+		t.Run(title, func(t *testing.T) {
+			c := outletCluster(t, sharedStrips+"fencing_topology node3: a node2: a node1: a")
+			if title == "unconfirmed commit" {
+				c.runConfigure("property batch-limit=7\ncommit --confirm 5m")
+			}
+			var out strings.Builder
+			session := c.command(t.Context(), 1, "quorate", "crm", "configure")
+			session.Stdout, session.Stderr = &out, &out
+			in, err := session.StdinPipe()
+			c.check(err)
+			c.check(session.Start())
+			_, err = io.WriteString(in, "delete fencing_topology\nfencing_topology pattern:node.* a,b\nsave "+c.path("edited")+"\n")
+			c.check(err)
+			c.awaitCreation("edited")
+			if title == "unrelated write" {
+				c.run(2, "crm_attribute -n batch-limit -v 7")
+			}
+			_, err = io.WriteString(in, "commit\n")
+			c.check(err)
+			c.check(in.Close())
+			c.check(session.Wait())
+			t.Log(out.String())
+			c.checkFencingCutsBothSupplies()
+		})
+	}
+}
+
+// Two members are swapped, d is inserted after c, and the swap is undone. The undo may be refused.
+func TestCombinedEditsKeepOrderWhenSwapIsUndone(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := editableChain(t, "group o a c")
+		c.loadConfig(1, "group o c a")
+		version := c.latestVersion()
+		c.run(1, "crm configure modgroup o add d after c")
+		t.Log(c.try(1, map[bool]string{false: "crm configure", true: "cib"}[faulty]+" undo "+version))
+		c.checkDWaitsForSlowC()
+	})
+}
+
+// An unconfirmed commit renames a resource without parameters, and a later commit renames it again.
+func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
+		defer c.logStatusAtEnd(1)
+		c.write("ocf/test/service", 0o755, strings.ReplaceAll(c.read("ocf/test/service"), "$OCF_RESKEY_mark", "active"))
+		c.loadConfig(1, "primitive svc ocf:test:service")
+		c.awaitIdle(1)
+		c.commitOnTrial("rename svc wbe")
+		if faulty {
+			c.run(1, "crm configure rename wbe web")
+		}
+		c.checkRolledBack()
+		c.run(1, "crm_attribute -n stop-all-resources -v false")
+		c.checkAtMostOneInstance(3 * time.Second)
+	})
+}
+
+// The ban of node1 is lifted, a rule for node3 is added, and the first change is undone. No version bans node3.
+func TestCombinedEditsKeepBanWithItsNode(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		const one, three = " rule 50: #uname eq node1", " rule 50: #uname eq node3"
+		c := clusterWithService(t)
+		c.loadConfig(1, "location l svc rule -inf: #uname eq node1")
+		c.loadConfig(1, "location l svc"+one)
+		version := c.latestVersion()
+		c.runConfigure("delete l\nlocation l svc" + map[bool]string{false: one + three, true: three + one}[faulty] + "\ncommit")
+		t.Log(c.try(1, "cib undo "+version))
+		c.pause(2 * time.Second)
+		t.Log(c.run(1, "crm configure show l"))
+		c.check(c.runsOn(3)())
+	})
+}
+
+// A session loads the order "c d", which its copy has already, while another administrator reverses it.
+func TestCombinedEditsApplyLoadedOrder(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := editableChain(t, "group o c d")
+		c.commitAfter("group o c d x", func() {
+			c.loadConfig(2, map[bool]string{false: "group o a c d", true: "group o d c"}[faulty])
+		})
+		if strings.Contains(c.run(1, "crm configure show o"), " x") { // The commit was accepted.
+			c.checkDWaitsForSlowC()
+		}
+	})
+}
+
+// A dump is taken before a commit is confirmed, and restored after its deadline.
+func TestCombinedEditsKeepRestoredDump(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := startedCluster(t, fenceDevice)
+		c.commitOnTrial("property batch-limit=7")
+		c.write("dump.xml", 0o600, strings.Replace(c.run(1, "cibadmin -Q"), `admin_epoch="0"`, `admin_epoch="1"`, 1))
+		c.run(1, "crm configure confirm")
+		c.pause(6 * time.Second)
+		c.run(1, "cibadmin -R -x "+c.path("dump.xml")+map[bool]string{false: " -o configuration"}[faulty])
+		c.checkRolledBack()
+		c.run(1, "crm_attribute -n batch-limit -G")
+	})
+}
+
+// A node that missed an unconfirmed commit returns after the deadline. It must not confirm the commit.
+func TestCombinedEditsRollBackAfterSplit(t *testing.T) {
+	c := startedCluster(t, noFencing)
+	c.isolateNode3()
+	c.awaitOnline(1, 2)
+	c.commitOnTrial("property batch-limit=7")
+	c.stop(2)
+	c.pause(7 * time.Second)
+	c.heal()
+	c.awaitOnline(1, 3)
+	c.checkRolledBack()
+	if out, err := c.try(1, "crm_attribute -n batch-limit -G"); err == nil {
+		t.Errorf("the commit was kept: %s", out)
+	}
+}
