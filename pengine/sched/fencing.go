@@ -136,6 +136,20 @@ func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	}
 }
 
+// unfenceAfterDeviceChange unfences each member that was unfenced with other device parameters, even if none of its
+// resources requires unfencing. The member would otherwise keep a key that a later fencing does not revoke.
+func (s *scheduler) unfenceAfterDeviceChange() {
+	if !s.c.EnableUnfencing || !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, n := range s.nodes {
+		hasChanged := func(r *status.Resource) bool { return s.c.UnfencingDigest(r, n).Result == status.DigestChanged }
+		if !n.IsGuest() && isUnfenced(n) && slices.ContainsFunc(s.c.UnfencingDevices(), hasChanged) {
+			s.unfence(nil, n, "")
+		}
+	}
+}
+
 func isUnfenced(n *node) bool {
 	v, ok := n.Attrs["#node-unfenced"]
 	return ok && v != "0"
@@ -157,6 +171,9 @@ func (s *scheduler) fenceAndShutDown() {
 	var dcDown *action
 	var fencing, shutdowns []*action
 	managed := anyManaged(s.rscs)
+	if managed {
+		s.unfenceAfterDeviceChange()
+	}
 	awaited := s.holdMigrationTargets(managed)
 	for _, n := range s.nodes {
 		if n.IsGuest() {

@@ -121,3 +121,19 @@ ran n1 base start`)
 		t.Error("the transition has not started app")
 	}
 }
+
+func TestDeviceChangeUnfencesNodeThatRunsNothingThatRequiresIt(t *testing.T) {
+	root := unfencedNode(t, storageDevice+"\nlocation a disk n1 -INFINITY\nlocation b power n1 -INFINITY")
+	meta := document.Add(document.ByID(root, "primitive", "app"), "meta_attributes", "id", "m")
+	document.Add(meta, "nvpair", "id", "r", "name", "requires", "value", "fencing")
+	for value, want := range map[string]bool{"a": false, "b": true} {
+		setValue(root, "disk-params-devices", value)
+		got := false
+		for _, s := range afterResults(t, root).Result.Graph.Synapses {
+			got = got || s.Actions[0].Attr("CRM_meta_stonith_action") == "on"
+		}
+		if got != want {
+			t.Errorf("devices=%s: the node is unfenced: got %t, want %t", value, got, want)
+		}
+	}
+}

@@ -116,6 +116,11 @@ func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if root, err := c.readCIB(ctx, via); err != nil {
+		return nil, err
+	} else if err := checkKeysCanChange(root, c.Now); err != nil {
+		return nil, fmt.Errorf("cannot rename the cluster: %w", err)
+	}
 	write, err := c.editConfStep(r, "", "set the cluster name to "+name, func(f *ringconf.File) { f.Set("totem.cluster_name", name) })
 	return Plan{
 		write,

@@ -59,23 +59,3 @@ func (c Cluster) readCIB(ctx context.Context, host string) (*etree.Element, erro
 	}
 	return root, nil
 }
-
-// checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
-// device would cut off the wrong node, and report success, once an earlier entry has been removed.
-func checkStableKeys(root *etree.Element, now time.Time) error {
-	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
-	if err != nil {
-		return fmt.Errorf("cannot read the CIB: %w", err)
-	}
-	for e := range document.All(document.Section(root, "resources"), "primitive") { // The keys of a stopped device stay on the disk.
-		r := cluster.FindResource(document.ID(e), status.MatchBasename)
-		if r == nil || document.Get(r.XML, "type") != "fence_scsi" {
-			continue
-		}
-		if params := cluster.Params(r, nil); params["key"] == "" && params["key_value"] != "hash" {
-			return fmt.Errorf("%s derives its keys from positions in the node list, and would fence the wrong nodes afterward: "+
-				"while it is started, run 'crm resource param %[1]s set key_value hash', which restarts the resources that need it", r.XMLID())
-		}
-	}
-	return nil
-}

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// reservationCluster starts three nodes with Debian's fence_scsi and a service on node3.
+func reservationCluster(t *testing.T, params, meta string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	for n := 1; n <= 3; n++ {
+		c.installSCSIAgent(n)
+	}
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, "primitive disk stonith:fence_scsi params devices="+c.path("shared")+" "+params+
+		` pcmk_host_list="node1 node2 node3" meta provides=unfencing`+"\n"+service+" "+meta+preferNode3+
+		"\nlocation spare svc 50: node1\nlocation device disk 100: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	return c
+}
+
+// checkTakeoverFollowsRevocation fails if the service starts on node1 while node3 runs it and can write to the disk.
+func (c *cluster) checkTakeoverFollowsRevocation() {
+	c.t.Helper()
+	c.pause(20 * time.Second)
+	c.t.Log(c.try(1, "stonith_admin --history node3"))
+	c.t.Log("at the end:", c.keyOwners(), c.activeNodes())
+	if len(c.activeNodes()) > 1 && strings.Contains(c.keyOwners(), "node3") {
+		c.t.Errorf("the service is active on %v, and the disk has the keys %s", c.activeNodes(), c.keyOwners())
+	}
+}
+
+// An administrator sets key_value=hash while every node is online. A node that keeps its former key cannot be cut
+// off afterward, because the agent does not find the new key and reports success.
+func TestChangedKeyReachesEveryNode(t *testing.T) {
+	for title, tc := range map[string]struct{ meta, before, after string }{
+		"control":          {},
+		"requires fencing": {meta: "meta requires=fencing"},
+		"node maintenance": {before: "crm node maintenance node3"},
+		"maintenance mode": {before: "crm_attribute -n maintenance-mode -v true", after: "crm_attribute -n maintenance-mode -v false"},
+		"unmanaged":        {before: "crm resource unmanage svc", after: "crm resource manage svc"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := reservationCluster(t, "", tc.meta)
+			if tc.before != "" {
+				c.run(1, tc.before)
+			}
+			t.Log("at first:", c.keyOwners())
+			t.Log(c.run(1, "crm resource param disk set key_value hash"))
+			c.pause(5 * time.Second)
+			c.awaitIdle(1)
+			t.Log("after the change:", c.keyOwners(), c.activeNodes())
+			t.Log(c.try(1, "crm_verify -LV"))
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			if tc.after != "" {
+				c.awaitOnline(1, 2)
+				c.run(1, tc.after)
+			}
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
+
+// A node gets its new key only after its resources have stopped. The loss of a node before then is a known limit.
+func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
+	const change = "crm resource param disk set key_value hash"
+	hangInStop := func(c *cluster, command string) {
+		c.write("slow-stop", 0o644, "10")
+		c.run(1, command)
+		c.awaitText("actions.log", "stop node3")
+		c.signalProcesses(3, "", syscall.SIGSTOP)
+	}
+	for title, steps := range map[string]func(*cluster){
+		"control": func(c *cluster) { hangInStop(c, "crm resource param disk set power_timeout 30") },
+		"stopped resources": func(c *cluster) {
+			c.run(1, "crm -w resource stop svc")
+			c.run(1, "crm -w resource param disk set key_value hash")
+			c.run(1, "crm -w resource start svc")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+		},
+		"unmanaged dependent": func(c *cluster) {
+			c.loadConfig(1, "primitive app ocf:test:service params mark=app\nlocation place app inf: node2\norder first Mandatory: svc app")
+			c.awaitIdle(1)
+			c.run(1, "crm resource unmanage app")
+			c.run(1, change)
+			c.pause(8 * time.Second)
+			c.t.Log("after the change:", c.keyOwners(), c.activeNodes(), c.run(1, "crm_mon -1"))
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := reservationCluster(t, "", "")
+			steps(c)
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
+
+// The keys also depend on the cluster's name, so a reload must not change the name that the agent reads.
+func TestReloadKeepsNameInKeys(t *testing.T) {
+	c := reservationCluster(t, "key_value=hash", "")
+	for n := 1; n <= 3; n++ {
+		conf := name(n) + "/etc/corosync/corosync.conf"
+		c.write(conf, 0o644, strings.Replace(c.read(conf), "cluster_name: safety", "cluster_name: other", 1))
+	}
+	t.Log(c.try(1, "corosync-cfgtool -R"))
+	c.pause(3 * time.Second)
+	t.Log(c.run(1, "corosync-cmapctl totem.cluster_name"))
+	c.signalProcesses(3, "", syscall.SIGSTOP)
+	c.checkTakeoverFollowsRevocation()
+}
