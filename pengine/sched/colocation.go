@@ -229,6 +229,9 @@ func (s *scheduler) blockDependents(a *action) {
 }
 
 func (r *rsc) blockTask(task string, cause *action) {
+	if r.bringsAwaitedReport() {
+		return
+	}
 	for _, a := range slices.Backward(r.actions) {
 		if a.is(runnable) && a.task == task {
 			a.clear(runnable)

@@ -123,28 +123,39 @@ func (s *scheduler) connectBeforeProbing() {
 	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return
 	}
-	for _, n := range s.nodes {
-		if n.Connection == nil {
-			continue
-		}
-		start := s.of[n.Connection].latestAction("", taskStart, nil)
-		if start == nil || !s.isInCycle(start) {
-			continue
-		}
-		isIdle := !n.RemoteInUse && !n.HistoryLost(s.c)
-		avoidsNode := func(r *rsc) bool {
-			place := r.allowed.get(n)
-			return place == nil || place.score < 0
-		}
-		// A negative score does not prove that a resource is absent, so give up the optional orders before such a probe.
-		s.skipProbes(start, n, func(r *rsc) bool { return avoidsNode(r) && (isIdle || !r.mayHaveBeenAllowedOn(n)) })
-		s.skipOptionalOrders(start)
-		s.skipProbes(start, n, func(r *rsc) bool { return avoidsNode(r) || isIdle })
-		if s.isInCycle(start) {
-			s.warnOfBlock("the connection to " + n.Name +
-				" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
-		}
+	stuck := slices.Clone(s.nodes)
+	// Each step runs for all nodes before the next one does, because one cycle can pass through several connections.
+	forEachStuck := func(step func(start *action, n *node)) {
+		stuck = slices.DeleteFunc(stuck, func(n *node) bool {
+			if n.Connection == nil {
+				return true
+			}
+			start := s.of[n.Connection].latestAction("", taskStart, nil)
+			if start == nil || !s.isInCycle(start) {
+				return true
+			}
+			step(start, n)
+			return false
+		})
 	}
+	isIdle := func(n *node) bool { return !n.RemoteInUse && !n.HistoryLost(s.c) }
+	avoids := func(r *rsc, n *node) bool {
+		place := r.allowed.get(n)
+		return place == nil || place.score < 0
+	}
+	forEachStuck(func(start *action, n *node) {
+		s.skipProbes(start, n, func(r *rsc) bool { return avoids(r, n) && (isIdle(n) || !r.mayHaveBeenAllowedOn(n)) })
+	})
+	forEachStuck(func(start *action, _ *node) { s.skipOptionalOrders(start) })
+	// A negative score does not prove that a resource is absent, unless it comes from banPrerequisites.
+	forEachStuck(func(start *action, n *node) {
+		banned := s.startRequirements().of(start.rsc)
+		s.skipProbes(start, n, func(r *rsc) bool { return isIdle(n) || avoids(r, n) && slices.Contains(banned, r) })
+	})
+	forEachStuck(func(_ *action, n *node) {
+		s.warnOfBlock("the connection to " + n.Name +
+			" may be blocked, because it waits for an action on that node; ban the resources that it waits for from the node")
+	})
 }
 
 // predecessors returns the actions that an action waits for, directly or indirectly.
@@ -186,6 +197,11 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))
+	for _, r := range slices.Clone(needed) {
+		for ; r != nil && r.parent != nil; r = r.parent {
+			needed = append(needed, r.parent)
+		}
+	}
 	activates := func(a *action) bool {
 		return a.rsc != nil && slices.Contains([]string{taskStart, taskStarted, taskPromote, taskPromoted}, a.task)
 	}

@@ -33,19 +33,37 @@ func (l *location) alwaysBans(n *node) bool {
 	return !l.usesAttributes && l.role == status.RoleUnknown && slices.Contains(l.nodes, place{n, -infinity})
 }
 
-// neededToConnect returns the resources that must not wait for a node's report, because its connection needs them. It
-// adds those with which any other connection must be colocated, because they run on cluster nodes.
+// neededToConnect returns the resources that must not wait for a node's report, because its connection cannot start
+// without them.
 func (s *scheduler) neededToConnect(n *node, needs requirements) map[*rsc]bool {
 	needed := map[*rsc]bool{}
-	if n.Connection != nil {
-		s.of[n.Connection].addDependencies(needed, needs)
+	for _, r := range needs.of(s.of[n.Connection]) {
+		r.addDependencies(needed, needs)
 	}
-	for _, other := range s.nodes {
-		if other.IsRemote() && other.Connection != nil {
-			s.of[other.Connection].addDependencies(needed, nil)
-		}
+	if n.Connection != nil {
+		needed[s.of[n.Connection]] = true
 	}
 	return needed
+}
+
+// besideConnections returns the resources with which any remote connection must be colocated. Their starts need not wait
+// for a report, because they run on cluster nodes.
+func (s *scheduler) besideConnections() map[*rsc]bool {
+	beside := map[*rsc]bool{}
+	for _, n := range s.nodes {
+		if n.IsRemote() && n.Connection != nil {
+			s.of[n.Connection].addDependencies(beside, nil)
+		}
+	}
+	return beside
+}
+
+// bringsAwaitedReport reports whether r is the connection of a remote node whose report other actions may be waiting
+// for. Such a connection starts even if it is colocated with a resource that has to wait.
+func (r *rsc) bringsAwaitedReport() bool {
+	return len(r.s.withheld) > 0 && r.Is(status.IsConnection) && slices.ContainsFunc(r.s.nodes, func(n *node) bool {
+		return n.Connection == r.Resource && !n.IsGuest() && r.s.mayRunUnseen(n)
+	})
 }
 
 // addDependencies adds r to a set, with all that it depends on through mandatory colocations and the given orders.
@@ -75,7 +93,7 @@ func (r *rsc) isPromotionNeededBy(set map[*rsc]bool, needs requirements) bool {
 	awaited := map[orderSide]bool{}
 	for other := range set { // any order: one match is enough
 		for x := other; x != nil; x = x.parent {
-			if slices.ContainsFunc(x.thisWith, followsPromoted) {
+			if !other.Is(status.IsConnection) && slices.ContainsFunc(x.thisWith, followsPromoted) { // See [rsc.bringsAwaitedReport].
 				return true
 			}
 			awaited[orderSide{rsc: x}] = x.top() != r.top()

@@ -125,13 +125,14 @@ xml constraints <rsc_order id="o"><resource_set id="s1" action="promote" require
 	}
 	for constraints, want := range map[string]bool{
 		afterAnyPromotion("app"):                                         false,
-		afterAnyPromotion("net"):                                         true,
+		afterAnyPromotion("net"):                                         false,
+		afterAnyPromotion("far"):                                         true,
 		"colocation near far c INFINITY":                                 false,
-		"colocation near far c INFINITY with-rsc-role=Promoted":          true,
+		"colocation near far c INFINITY with-rsc-role=Promoted":          false,
 		"order o c far":                                                  false,
 		"order o c far first-action=promote then-action=start":           true,
 		address + "order o c net":                                        false,
-		address + "order o c net first-action=promote then-action=start": true,
+		address + "order o c net first-action=promote then-action=start": false,
 	} {
 		promotes, connects := false, false
 		for action := range scheduleOnTwoNodes(t, "", config+constraints) {
@@ -153,7 +154,26 @@ primitive p
 location l2 p n1 100
 location l3 p far -10
 order o p `
-	for _, order := range []string{"far kind=Optional", "link kind=Optional", "link kind=Serialize"} {
+	for _, order := range []string{
+		"far kind=Optional", "link kind=Optional", "link kind=Serialize",
+		"net kind=Optional\ngroup net\n  primitive vpn\norder tunnel vpn far",
+		"other\nprimitive other ocf:pacemaker:remote\nlocation l4 link other -INFINITY\nlocation l5 p other -INFINITY",
+	} {
 		scheduleOnTwoNodes(t, "", config+order).checkOrder(t, "p_monitor_0@far", "p_start_0@n1")
+	}
+}
+
+func TestConnectionStartsBesideResourceThatWaitsForItsReport(t *testing.T) {
+	for _, score := range []string{"10", "-10"} {
+		w := scheduleOnTwoNodes(t, "", entryOfFar+`primitive far ocf:pacemaker:remote
+primitive p
+primitive app
+location home p n1 100
+location near app n1 100
+order o p app
+colocation c far app INFINITY
+location l p far `+score+" resource-discovery=never")
+		w.checkAbsent(t, "p_start")
+		w.checkOrder(t, "far_monitor_0@n1", "far_start_0@n1")
 	}
 }

@@ -154,7 +154,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 	// unless the node is being fenced.
 	fencing := s.fencingOf(n)
 	awaitsReport := (n.HistoryLost(s.c) || n.IsGuest() && s.c.IsUntracked(n)) && (fencing == nil || !fencing.belongsInGraph())
-	needed := s.neededToConnect(n, needs)
+	needed, beside := s.neededToConnect(n, needs), s.besideConnections()
 	for _, top := range s.rscs {
 		for _, r := range top.primitives() {
 			if r.knownOn(n) || r.activeOn(n) || r.isExcludedFromRemote(n) {
@@ -164,7 +164,7 @@ func (s *scheduler) hiddenOn(n *node, needs requirements) (hidden, startOnly []*
 			allowed := place != nil && place.score >= 0
 			awaitsProbe := r.mayBeActiveOn(n) && (allowed || inUse || unfenced)
 			mayRun := awaitsProbe || (unfenced || awaitsReport) && (allowed || r.mayHaveBeenAllowedOn(n))
-			mustStart := slices.Contains(prerequisites, r) || needed[r] && !allowed && !awaitsProbe
+			mustStart := slices.Contains(prerequisites, r) || (needed[r] || beside[r]) && !allowed && !awaitsProbe
 			switch {
 			case !mayRun:
 			case !mustStart:

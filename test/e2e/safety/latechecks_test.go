@@ -142,6 +142,7 @@ func TestIndirectlyNeededCloneKeepsOnePromotion(t *testing.T) {
 		"order control": steps("order after Mandatory: dbs:start net:start"),
 		"direct":        steps("order after Mandatory: dbs:start node4:start"),
 		"ordered":       steps(near + "order after Mandatory: dbs:start net:start"),
+		"promoted":      steps(near + "order after Mandatory: dbs:promote net:start"),
 	})
 }
 

@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// followsBase colocates the service with a resource that only its stickiness keeps on node4.
+const followsBase = "primitive base ocf:test:traced\nlocation b base 1: node4|idle|load colocation with inf: svc base\n" +
+	"rsc_defaults resource-stickiness=500\nlocation far svc 0: node4\nlocation b base 10: node1\n"
+
+// The service stays on node4 during a cold start. It has only an optional order before the group of the connection's
+// prerequisite.
+func TestOptionalOrderBeforeGroupKeepsOneCopy(t *testing.T) {
+	steps := func(config string) string {
+		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
+			"|load primitive extra ocf:test:traced\ngroup net link extra|idle|load order route Mandatory: link node4\n" + config +
+			"|idle|file up.svc.node4" + stepsSlowReturn + "|file up.link.*"
+	}
+	const sticky = "rsc_defaults resource-stickiness=500\nlocation far svc -10: node4\n"
+	runNestedCases(t, map[string]string{
+		"control":   steps(sticky + "order turn Optional: svc link"),
+		"sticky":    steps(sticky + "order turn Optional: svc net"),
+		"colocated": steps(followsBase + "order turn Optional: svc net"),
+	})
+}
+
+// The service stays on node4 during a cold start, and is ordered only before node5. The prerequisite of node4 is banned
+// from both remote nodes.
+func TestOrderBeforeSecondRemoteNodeKeepsOneCopy(t *testing.T) {
+	steps := func(config string) string {
+		return tracedRemote + tracedService + "location far svc 200: node4" + stepsRemoteLink +
+			"|sh mkdir -p node5/etc; cp -a node4/etc/pacemaker node5/etc; " +
+			"QUORATE_ROOT=$PWD/node5 setsid remoted -root $PWD/node5 -address 127.0.0.15 >>node5.log 2>&1 </dev/null &" +
+			"|load primitive node5 ocf:pacemaker:remote params server=127.0.0.15|idle" +
+			"|load location there link -inf: node5\nlocation away svc -inf: node5\n" + config + "|idle|file up.svc.node4" + stepsSlowReturn
+	}
+	const order = "order turn Mandatory: svc node5"
+	runNestedCases(t, map[string]string{
+		"control":   steps(followsBase + order + "|load location there link resource-discovery=never -inf: node5"),
+		"mandatory": steps(followsBase + order),
+		"optional":  steps(followsBase + "order turn Optional: svc node5"),
+		"rule":      steps(order + stepsAdmit("node4", banningRule)),
+	})
+}
+
+// The service stays on node4 during a cold start. The connection is colocated with a dependent of the service, and has
+// no order.
+func TestConnectionBesideDependentKeepsOneCopy(t *testing.T) {
+	steps := func(colocation, discovery string) string {
+		return tracedRemote + tracedService + "location far svc 200: node4" +
+			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +
+			"|load colocation beside " + colocation + ": node4 app" + discovery + "|idle|file up.svc.node4" + stepsSlowReturn
+	}
+	runNestedCases(t, map[string]string{
+		"control":   steps("1000", stepsAdmit("node4", exclusiveRule)),
+		"exclusive": steps("inf", stepsAdmit("node4", exclusiveRule)),
+	})
+}
+
+// An optional, asymmetrical order must not keep a guest from leaving its host.
+func TestOptionalOrderLetsGuestMove(t *testing.T) {
+	const clone = tracedGuest + "primitive mon ocf:test:traced params many=1\nclone mons mon\n"
+	const moves = "|crm node standby node3|file up.vm.node[12]"
+	runNestedCases(t, map[string]string{
+		"control":  clone + "order turn Mandatory: mons vm" + moves,
+		"optional": clone + "order turn Optional: mons vm symmetrical=false" + moves,
+	})
+}
+
+// The connection is colocated with a dependent of the service. Both must start after a cold start, even without probes.
+func TestConnectionBesideDependentStarts(t *testing.T) {
+	steps := func(probes string) string {
+		return tracedRemote + tracedService + "location home svc 200: node1" +
+			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +
+			"|load colocation beside inf: node4 app\nproperty enable-startup-probes=" + probes + "|idle" + stepsColdStart + "|file up.app.*"
+	}
+	runNestedCases(t, map[string]string{"control": steps("true"), "no probes": steps("false")})
+}
