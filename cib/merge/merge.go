@@ -62,6 +62,9 @@ func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
+	for _, id := range c.renamedTwice(flat) {
+		m.conflicts = append(m.conflicts, Conflict{Object: id, Gone: true})
+	}
 	m.mergeElement(flat, c.before, c.after)
 	next := shallowCopy(root)
 	next.AddChild(m.assemble(flat))
@@ -126,11 +129,8 @@ func (m *merger) mergeElement(now, before, after *etree.Element) {
 	}
 	m.mergeAttributes(now, before, after)
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
-	switch now.Tag {
-	case "fencing-topology":
+	if now.Tag == "fencing-topology" {
 		keyLevelsByName(&was, &is, &here)
-	case tagPool:
-		is = m.dropRivalRenames(was, is, here)
 	}
 	m.mergeOrder(now, was, is, here)
 	theirs := m.mergeReplacements(now, was, is, here)

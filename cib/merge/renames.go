@@ -11,44 +11,29 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// dropRivalRenames finds the primitives that both sides have renamed to different IDs, and returns the change's resources
-// without them. Keeping both names would run the service twice. The target document's name stays, because that
-// document may have new constraints for it.
-func (m *merger) dropRivalRenames(was, is, here siblings) siblings {
-	for _, k := range was.keys {
-		if is.at[k] != nil || here.at[k] != nil {
-			continue
-		}
-		findNewName := func(side, other siblings) int {
-			return slices.IndexFunc(side.keys, func(n childKey) bool {
-				return was.at[n] == nil && other.at[n] == nil && isSameService(was.at[k], side.at[n])
-			})
-		}
-		if i := findNewName(is, here); i >= 0 && findNewName(here, is) >= 0 {
-			m.recordConflict(is.at[is.keys[i]], "", true)
-			is.keys = slices.Delete(slices.Clone(is.keys), i, i+1)
-		}
-	}
-	return is
+// RenamedTwice returns the former IDs of the primitives that the change and the document seem to have renamed in
+// different ways. [Change.Apply] reports a conflict for each, but keeps both new names, which may run a service twice.
+func (c Change) RenamedTwice(root *etree.Element) []string {
+	return c.renamedTwice(flatten(root))
 }
 
-// isSameService reports whether two resources are primitives with the same agent and parameters.
-func isSameService(a, b *etree.Element) bool {
-	describe := func(e *etree.Element) []string {
-		var out []string
-		for _, name := range []string{"class", "provider", "type", "template"} {
-			if v, has := document.Lookup(e, name); has {
-				out = append(out, name, v)
-			}
+// renamedTwice takes a flat configuration. A rename is not recorded as such, so any replacement of a primitive with
+// one that has the same agent counts as a rename.
+func (c Change) renamedTwice(flat *etree.Element) (ids []string) {
+	resources := func(e *etree.Element) siblings { return childrenOf(document.Child(e, tagPool)) }
+	was, is, here := resources(c.before), resources(c.after), resources(flat)
+	for _, k := range was.keys {
+		replaces := func(side, other siblings) bool {
+			return side.at[k] == nil && slices.ContainsFunc(side.keys, func(n childKey) bool {
+				return was.at[n] == nil && other.at[n] == nil && agentOf(was.at[k]) == agentOf(side.at[n])
+			})
 		}
-		if out == nil {
-			return nil
+		if agentOf(was.at[k]) != "" && replaces(is, here) && replaces(here, is) {
+			ids = append(ids, k.name)
 		}
-		for _, p := range e.FindElements("instance_attributes/nvpair") {
-			out = append(out, document.Get(p, "name"), document.Get(p, "value"))
-		}
-		return out
 	}
-	service := describe(a)
-	return service != nil && slices.Equal(service, describe(b))
+	return ids
 }
+
+// agentOf returns the agent type or template of a primitive, and "" for any other resource.
+func agentOf(e *etree.Element) string { return document.Get(e, "type") + document.Get(e, "template") }

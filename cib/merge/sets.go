@@ -13,7 +13,7 @@ import (
 
 // Shells number resource sets by position, so one ID can name different sets in two versions of a constraint. Merging
 // them by ID could produce an order that neither side wrote, so a constraint with several sets is replaced as a whole.
-// The same applies to a constraint whose rules were changed.
+// Rules are numbered too, so they are replaced together if both sides have changed the existing ones.
 
 // attrWhole marks both versions of a constraint that a change holds in full. The changes that older releases stored
 // hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
@@ -23,8 +23,13 @@ func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set
 
 // mergeConstraint merges the change to a constraint.
 func (m *merger) mergeConstraint(now, before, after *etree.Element) {
-	keepsRules := slices.EqualFunc(before.SelectElements("rule"), after.SelectElements("rule"), document.Equal)
-	if n := countSets(now); keepsRules && n <= 1 && countSets(before) == n && countSets(after) == n {
+	if n := countSets(now); n <= 1 && countSets(before) == n && countSets(after) == n {
+		was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
+		same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }
+		if !same(was, is) && !same(is, here) && !same(was, here[:min(len(was), len(here))]) {
+			m.recordConflict(now, "", false)
+			before = withRules(before, here)
+		}
 		m.mergeElement(now, before, after)
 		return
 	}
@@ -35,4 +40,16 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 		m.recordConflict(now, "", false)
 	}
 	m.mergeElement(now, document.Clone(now), after)
+}
+
+// withRules returns a copy of a constraint that has the given rules instead of its own.
+func withRules(constraint *etree.Element, rules []*etree.Element) *etree.Element {
+	out := document.Clone(constraint)
+	for _, rule := range out.SelectElements("rule") {
+		out.RemoveChild(rule)
+	}
+	for _, rule := range rules {
+		out.AddChild(document.Clone(rule))
+	}
+	return out
 }

@@ -167,6 +167,9 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	if err != nil {
 		return nil, nil, fmt.Errorf("trial: read the rollback record: %w", err)
 	}
+	if ids := undo.RenamedTwice(root); len(ids) > 0 {
+		return nil, nil, fmt.Errorf("trial: %s was renamed or replaced again, so rolling back the commit could run it twice", ids[0])
+	}
 	next, conflicts := undo.Apply(Without(root))
 	for _, c := range conflicts {
 		lost = append(lost, c.String())

@@ -30,7 +30,7 @@ func TestRebaseKeepsWhatEitherSideAskedFor(t *testing.T) {
 		{"order o ( a b ) c", "delete o;order o ( a c ) b", unrelated, "constraints", "ours", "[]"},
 		{"group g a b", "delete g;group g a b c", "delete g;group g b a", "resources", "ours", "[g]"},
 		{"order o a b c", "delete o;order o a b c", "delete o;order o a c b", "constraints", "ours", "[o]"},
-		{unrelated, "rename a x", "rename a y", "resources", "theirs", "[x]"},
+		{unrelated, "rename a x", "rename a y", "constraints", "theirs", "[a]"},
 		{
 			"location l a rule 5: x eq 1", "delete l;location l a rule -inf: x eq 1", "delete l;location l a rule 5: x eq 2 rule 5: x eq 1",
 			"constraints", "ours", "[l]",

@@ -72,7 +72,11 @@ func TestCombinedEditsDoNotDuplicateRenamedResource(t *testing.T) {
 		if faulty {
 			c.run(1, "crm configure rename wbe web")
 		}
-		c.checkRolledBack()
+		if faulty {
+			c.awaitText("node1.log", "renamed or replaced again")
+		} else {
+			c.checkRolledBack()
+		}
 		c.run(1, "crm_attribute -n stop-all-resources -v false")
 		c.checkAtMostOneInstance(3 * time.Second)
 	})

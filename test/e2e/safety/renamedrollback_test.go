@@ -1,0 +1,89 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// An unconfirmed commit renames c, and a later commit renames it again. Every version orders it before d.
+func TestRollbackOfRenameKeepsOrder(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := editableChain(t, "order o Mandatory: c d")
+		c.commitOnTrial("rename c wbe")
+		if faulty {
+			c.run(1, "crm configure rename wbe web")
+		}
+		if faulty {
+			c.awaitText("node1.log", "renamed or replaced again")
+		} else {
+			c.checkRolledBack()
+		}
+		t.Log(c.run(1, "crm configure show"))
+		c.checkDWaitsForSlowC()
+	})
+}
+
+// An unconfirmed commit bans a resource from every node by mistake, and a later commit renames that resource.
+func TestRollbackRestoresRuleOfRenamedResource(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := editableChain(t, "location l c rule -inf: #uname eq node9")
+		c.commitOnTrial("delete l\nlocation l c rule -inf: #uname ne node9")
+		c.run(1, "crm configure rename "+map[bool]string{false: "x", true: "c"}[faulty]+" web")
+		c.checkRolledBack()
+		t.Log(c.run(1, "crm configure show l"))
+		c.run(1, "crm_attribute -n stop-all-resources -v false")
+		c.awaitText("starts.log", "c")
+	})
+}
+
+// An unconfirmed commit renames a fence device, and a later commit renames it again. Nobody edits the levels.
+func TestRollbackOfRenameKeepsFencingLevel(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := outletCluster(t, sharedStrips+"fencing_topology node3: a,b")
+		c.run(1, "crm -w resource stop b")
+		c.runConfigure("rename b rigth\ncommit force --confirm 5s")
+		if faulty {
+			c.run(1, "crm -F configure rename rigth right")
+		}
+		c.pause(9 * time.Second)
+		c.run(1, "crm -F -w resource start "+map[bool]string{false: "b", true: "right"}[faulty])
+		t.Log(c.run(1, "crm status"))
+		c.checkFencingCutsBothSupplies()
+	})
+}
+
+// An unconfirmed commit changes the score of a rule, and a later commit appends a ban to the same constraint.
+func TestRollbackKeepsAppendedRule(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		const changed, ban = "location l c rule 60: #uname eq node1", " rule -inf: #uname eq node3"
+		c := editableChain(t, "location l c rule 50: #uname eq node1")
+		c.commitOnTrial("delete l\n" + changed)
+		c.loadConfig(1, map[bool]string{false: "location other c", true: changed}[faulty]+ban)
+		c.checkRolledBack()
+		if !strings.Contains(c.run(1, "crm configure show"), "#uname eq node3") {
+			t.Error("the ban is gone")
+		}
+	})
+}
+
+// An unconfirmed commit renames a resource. Later commits rename it again, and give it its first parameter.
+func TestRollbackDoesNotDuplicateEditedResource(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
+		c.write("ocf/test/service", 0o755, strings.ReplaceAll(c.read("ocf/test/service"), "$OCF_RESKEY_mark", "active"))
+		c.loadConfig(1, "primitive svc ocf:test:service")
+		c.awaitIdle(1)
+		c.commitOnTrial("rename svc wbe")
+		c.run(1, "crm configure rename wbe web")
+		if faulty {
+			c.run(1, "crm_resource -r web -p loglevel -v debug")
+		}
+		c.awaitText("node1.log", "renamed or replaced again")
+		c.run(1, "crm_attribute -n stop-all-resources -v false")
+		c.checkAtMostOneInstance(3 * time.Second)
+	})
+}
