@@ -197,17 +197,15 @@ func (s *scheduler) skipProbes(start *action, n *node, isAbsent func(*rsc) bool)
 func (s *scheduler) skipOptionalOrders(start *action) {
 	needs := s.startRequirements()
 	needed := slices.Concat([]*rsc{start.rsc, start.rsc.launcher}, needs.of(start.rsc), needs.of(start.rsc.launcher))
-	for _, r := range slices.Clone(needed) {
-		for ; r != nil && r.parent != nil; r = r.parent {
-			needed = append(needed, r.parent)
-		}
+	containsNeeded := func(x *rsc) bool {
+		return slices.ContainsFunc(needed, func(r *rsc) bool { return r == x || r.hasAncestor(x) })
 	}
 	activates := func(a *action) bool {
 		return a.rsc != nil && slices.Contains([]string{taskStart, taskStarted, taskPromote, taskPromoted}, a.task)
 	}
 	var skipped []*orderingEdge
 	for a := range s.predecessors(start) { // any order: nothing changes until the loop has ended
-		if !activates(a) || !slices.Contains(needed, a.rsc) {
+		if !activates(a) || !containsNeeded(a.rsc) {
 			continue
 		}
 		for _, in := range a.before {
