@@ -15,9 +15,9 @@ import (
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondProbe is the minimum timeout of a second probe. It applies if the first probe has used up most
-// of the operation's timeout.
-const minSecondProbe = time.Second
+// minSecondProbe is the minimum timeout of a second probe, unless the operation's own timeout is shorter. It is well
+// below the default cluster-delay, which the DC allows on top of that timeout.
+const minSecondProbe = 20 * time.Second
 
 // instances returns the resources that may be active. Older releases do not save the Instances field, so
 // the Results and Strays fields are consulted too.
@@ -92,7 +92,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 		return e.op
 	}
 	op := c.instances[e.op.Resource].Apply(e.op)
-	op.Timeout = max(op.Timeout-e.firstProbe.Ran, minSecondProbe)
+	op.Timeout = max(op.Timeout-e.firstProbe.Ran, min(op.Timeout, minSecondProbe))
 	return op
 }
 
