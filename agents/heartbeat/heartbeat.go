@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,7 +121,7 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 // statusOf interprets the output and the exit code of a status action.
 func statusOf(output string, code int) agents.ExitCode {
 	switch {
-	case outputSaysRunning(output):
+	case outputSaysRunning(output, code):
 		return agents.OK
 	case code == 1 && strings.Contains(output, "ERROR") && !outputSaysStopped(output):
 		return agents.GenericError // This is how Heartbeat's wrappers of OCF agents report an unhealthy service.
@@ -138,7 +139,7 @@ func (s *script) confirmsStopped(ctx context.Context) bool {
 
 func outputSaysStopped(output string) bool {
 	output = strings.ToLower(output)
-	return strings.Contains(output, "stopped") || strings.Contains(output, "not running")
+	return strings.Contains(output, "stopped") || notRunning.MatchString(output)
 }
 
 // positionalArgs converts the numbered parameters to positional arguments. Missing numbers
@@ -153,9 +154,21 @@ func positionalArgs(params map[string]string) []string {
 	return args
 }
 
-func outputSaysRunning(output string) bool {
-	if strings.Contains(strings.ToLower(output), "not running") {
+var (
+	notRunning = regexp.MustCompile(`(?i)(not|n't|no longer)[ _-]+((currently|presently|yet)\s+)?running`)
+	wordOK     = regexp.MustCompile(`\bOK\b`)
+)
+
+// outputSaysRunning reports whether the output of a status action describes a running service. The two resource managers
+// of Heartbeat disagree about "RUNNING" and about an "OK" inside a word, so those count only with further evidence.
+func outputSaysRunning(output string, code int) bool {
+	switch {
+	case notRunning.MatchString(output):
 		return false
+	case strings.Contains(output, "running"), strings.Contains(output, "Running"), wordOK.MatchString(output):
+		return true
+	case strings.Contains(output, "RUNNING") && code == 0:
+		return true
 	}
-	return strings.Contains(output, "running") || strings.Contains(output, "Running") || strings.Contains(output, "OK")
+	return strings.Contains(output, "OK") && !outputSaysStopped(output)
 }
