@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/agents/lsb"
+	"github.com/quorate/quorate/internal/lazy"
 )
 
 // MaxArguments is the maximum number of positional parameters of a script.
@@ -139,7 +139,7 @@ func (s *script) confirmsStopped(ctx context.Context) bool {
 
 func outputSaysStopped(output string) bool {
 	output = strings.ToLower(output)
-	return strings.Contains(output, "stopped") || notRunning.MatchString(output)
+	return strings.Contains(output, "stopped") || notRunning().MatchString(output)
 }
 
 // positionalArgs converts the numbered parameters to positional arguments. Missing numbers
@@ -155,17 +155,17 @@ func positionalArgs(params map[string]string) []string {
 }
 
 var (
-	notRunning = regexp.MustCompile(`(?i)(not|n't|no longer)[ _-]+((currently|presently|yet)\s+)?running`)
-	wordOK     = regexp.MustCompile(`\bOK\b`)
+	notRunning = lazy.Regexp(`(?i)(not|n't|no longer)[ _-]+((currently|presently|yet)\s+)?running`)
+	wordOK     = lazy.Regexp(`\bOK\b`)
 )
 
 // outputSaysRunning reports whether the output of a status action describes a running service. The two resource managers
 // of Heartbeat disagree about "RUNNING" and about an "OK" inside a word, so those count only with further evidence.
 func outputSaysRunning(output string, code int) bool {
 	switch {
-	case notRunning.MatchString(output):
+	case notRunning().MatchString(output):
 		return false
-	case strings.Contains(output, "running"), strings.Contains(output, "Running"), wordOK.MatchString(output):
+	case strings.Contains(output, "running"), strings.Contains(output, "Running"), wordOK().MatchString(output):
 		return true
 	case strings.Contains(output, "RUNNING") && code == 0:
 		return true
