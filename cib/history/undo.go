@@ -11,6 +11,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/merge"
 )
 
 // Undo reverts a configuration change. Its arguments are the current document and the
@@ -24,6 +25,9 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	conf := func(root *etree.Element) *etree.Element { return document.Child(root, "configuration") }
 	if conf(next) == nil || conf(before) == nil || conf(after) == nil {
 		return nil, fmt.Errorf("%w: one of the CIB versions has no configuration section", ErrConflict)
+	}
+	if ids := merge.Diff(after, before).RenamedTwice(now); len(ids) > 0 {
+		return nil, fmt.Errorf("%w: %s was renamed or replaced again, so the undo could run it twice", ErrConflict, ids[0])
 	}
 	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {

@@ -13,7 +13,7 @@ import (
 
 // Shells number resource sets by position, so one ID can name different sets in two versions of a constraint. Merging
 // them by ID could produce an order that neither side wrote, so a constraint with several sets is replaced as a whole.
-// Rules are numbered too, so they are replaced together if both sides have changed the existing ones.
+// Rules are numbered too, so the same applies if both sides have changed a constraint's existing rules.
 
 // attrWhole marks both versions of a constraint that a change holds in full. The changes that older releases stored
 // hold only the modified parts. Those releases ignore the attribute, because it is the same in both versions.
@@ -23,13 +23,7 @@ func countSets(e *etree.Element) int { return len(e.SelectElements("resource_set
 
 // mergeConstraint merges the change to a constraint.
 func (m *merger) mergeConstraint(now, before, after *etree.Element) {
-	if n := countSets(now); n <= 1 && countSets(before) == n && countSets(after) == n {
-		was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
-		same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }
-		if !same(was, is) && !same(is, here) && !same(was, here[:min(len(was), len(here))]) {
-			m.recordConflict(now, "", false)
-			before = withRules(before, here)
-		}
+	if n := countSets(now); n <= 1 && countSets(before) == n && countSets(after) == n && canMergeRules(now, before, after) {
 		m.mergeElement(now, before, after)
 		return
 	}
@@ -42,14 +36,11 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 	m.mergeElement(now, document.Clone(now), after)
 }
 
-// withRules returns a copy of a constraint that has the given rules instead of its own.
-func withRules(constraint *etree.Element, rules []*etree.Element) *etree.Element {
-	out := document.Clone(constraint)
-	for _, rule := range out.SelectElements("rule") {
-		out.RemoveChild(rule)
-	}
-	for _, rule := range rules {
-		out.AddChild(document.Clone(rule))
-	}
-	return out
+// canMergeRules reports whether the rules of a constraint can be matched by ID. They can if only one side has changed
+// them, if both sides agree, or if the target document has merely appended to rules that the change keeps.
+func canMergeRules(now, before, after *etree.Element) bool {
+	was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
+	same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }
+	isAppended := len(was) > 0 && len(is) == len(was) && len(here) > len(was) && same(was, here[:len(was)])
+	return same(was, is) || same(was, here) || same(is, here) || isAppended
 }

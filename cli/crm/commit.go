@@ -167,7 +167,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 }
 
 // mergeChanges rebases the uncommitted changes in conf onto the latest CIB. A conflict is an error
-// unless the commit is forced.
+// unless the commit is forced. Conflicting renames are always an error.
 func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
 	if mode.replace && !sameConfiguration(conf.Seen(), now) {
@@ -177,6 +177,12 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 		conf = config.Between(now, conf.Root())
 	}
 	merged, conflicts := conf.Rebase(now)
+	if len(conflicts) > 0 {
+		if ids := conf.RenamedTwice(now); len(ids) > 0 {
+			return nil, fmt.Errorf("%s was renamed or replaced in the meantime, so this change could run it twice; "+
+				"nothing was changed: edit the current configuration instead", ids[0])
+		}
+	}
 	var lines []string
 	for _, c := range conflicts {
 		switch {

@@ -47,6 +47,11 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	return next, c.addUnseenConflicts(conflicts)
 }
 
+// RenamedTwice returns the former IDs of the resources that c and a newer document have renamed in different ways.
+func (c *Config) RenamedTwice(now *etree.Element) []string {
+	return merge.Diff(c.base, c.root).RenamedTwice(now)
+}
+
 // CatchUp silently rebases c onto a newer CIB, so that later edits apply to the current values. If the rebase has
 // conflicts, it returns c unchanged.
 //

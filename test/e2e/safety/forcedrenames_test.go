@@ -1,0 +1,80 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestLateEditForcedUndoDoesNotDuplicateResource(t *testing.T) {
+	undoFirstOfTwoRenames(t, "crm -F configure undo ")
+}
+
+func TestLateEditCIBUndoDoesNotDuplicateResource(t *testing.T) {
+	undoFirstOfTwoRenames(t, "cib undo ")
+}
+
+// undoFirstOfTwoRenames checks that the service runs only once after the undo, which may be refused.
+func undoFirstOfTwoRenames(t *testing.T, undo string) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := startedCluster(t, fenceDevice+"property stop-all-resources=true")
+		c.write("ocf/test/service", 0o755, strings.ReplaceAll(c.read("ocf/test/service"), "$OCF_RESKEY_mark", "active"))
+		c.loadConfig(1, "primitive svc ocf:test:service")
+		c.awaitIdle(1)
+		c.run(1, "crm configure rename svc wbe")
+		version := c.latestVersion()
+		if faulty {
+			c.run(1, "crm configure rename wbe web")
+		}
+		t.Log(c.try(1, undo+version))
+		c.awaitIdle(1)
+		c.run(1, "crm_attribute -n stop-all-resources -v false")
+		c.checkAtMostOneInstance(3 * time.Second)
+	})
+}
+
+// An unconfirmed commit turns a preference into a rule that bans every node. A later commit appends another rule.
+func TestLateEditRollbackRestoresPlainLocation(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		const mistake, extra = "location l c rule -inf: #uname ne node9", " rule 50: #uname eq node3"
+		c := editableChain(t, "location l c 50: node1")
+		c.commitOnTrial("delete l\n" + mistake)
+		c.loadConfig(1, map[bool]string{false: "location other c", true: mistake}[faulty]+extra)
+		c.checkRolledBack()
+		t.Log(c.run(1, "crm configure show l"))
+	})
+}
+
+// An unconfirmed commit changes a ban. A later commit uses the constraint for another resource.
+func TestLateEditRollbackKeepsBanWithItsResource(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithService(t)
+		c.loadConfig(1, "primitive old ocf:test:service params mark=old\nlocation l old rule -inf: #uname eq node3")
+		c.runConfigure("delete l\nlocation l old rule -inf: #uname eq node2\ncommit force --confirm 5s")
+		c.loadConfig(1, "location "+map[bool]string{false: "other", true: "l"}[faulty]+" svc rule 50: #uname eq node3")
+		c.checkRolledBack()
+		t.Log(c.run(1, "crm configure show l"))
+		c.check(c.runsOn(3)())
+	})
+}
+
+// The script always exits with 0, and names the PID file that is missing.
+func TestLateEditStoppedHeartbeatScriptIsStarted(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := newHookedCluster(t, "")
+		file := map[bool]string{false: "PID", true: "RUNNING_PID"}[faulty]
+		for _, node := range []string{"node1", "node2", "node3"} {
+			c.write(node+"/etc/ha.d/resource.d/app", 0o755, "#!/bin/sh\nf="+c.path("active-"+node)+
+				"\ncase $1 in start) touch $f;; stop) rm -f $f;;\n"+
+				"status) if [ -e $f ]; then echo app is running; else echo app is stopped, no "+file+" file; fi;; esac\n")
+		}
+		c.loadConfig(1, "primitive svc heartbeat:app op monitor interval=1s\nprimitive web ocf:test:service params mark=web\ngroup g svc web")
+		c.pause(5 * time.Second)
+		if len(c.activeNodes()) != 1 {
+			t.Errorf("the service runs on %v:\n%s", c.activeNodes(), c.run(1, "crm_mon -1f"))
+		}
+	})
+}
