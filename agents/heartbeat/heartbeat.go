@@ -155,8 +155,9 @@ func positionalArgs(params map[string]string) []string {
 }
 
 var (
-	notRunning = lazy.Regexp(`(?i)(not|n't|no longer)[ _-]+((currently|presently|yet)\s+)?running`)
-	wordOK     = lazy.Regexp(`\bOK\b`)
+	notRunning  = lazy.Regexp(`(?i)(not|n't|no longer)[ _-]+((currently|presently|yet)\s+)?running`)
+	wordRunning = lazy.Regexp(`\bRUNNING\b`)
+	wordOK      = lazy.Regexp(`\bOK\b`)
 )
 
 // outputSaysRunning reports whether the output of a status action describes a running service. The two resource managers
@@ -167,8 +168,6 @@ func outputSaysRunning(output string, code int) bool {
 		return false
 	case strings.Contains(output, "running"), strings.Contains(output, "Running"), wordOK().MatchString(output):
 		return true
-	case strings.Contains(output, "RUNNING") && code == 0:
-		return true
 	}
-	return strings.Contains(output, "OK") && !outputSaysStopped(output)
+	return (strings.Contains(output, "OK") || code == 0 && wordRunning().MatchString(output)) && !outputSaysStopped(output)
 }
