@@ -177,3 +177,22 @@ location l p far `+score+" resource-discovery=never")
 		w.checkOrder(t, "far_monitor_0@n1", "far_start_0@n1")
 	}
 }
+
+func TestNewRemoteNodesAreToldApartByName(t *testing.T) {
+	const config = `primitive far ocf:pacemaker:remote
+primitive other ocf:pacemaker:remote
+primitive base
+primitive p
+location l1 base far INFINITY
+location l2 p other 100
+`
+	for _, constraint := range []string{
+		"colocation c p base INFINITY",
+		`xml constraints <rsc_location id="l" rsc="p"><rule id="r" score="-INFINITY">` +
+			`<expression id="e" attribute="#uname" operation="eq" value="other"/></rule></rsc_location>`,
+	} {
+		w := scheduleOnTwoNodes(t, "", config+constraint)
+		w.checkOrder(t, "base_monitor_0@far", "base_start_0@far")
+		w.checkAbsent(t, "p_start_0@other")
+	}
+}

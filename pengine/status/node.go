@@ -152,6 +152,8 @@ func (c *Cluster) createNode(id, name, typ string, score Score) *Node {
 		Attrs:       map[string]string{},
 		Utilization: map[string]string{},
 	}
+	// Rules and colocations need these attributes even for a new remote or guest node, which has no entry in the CIB yet.
+	n.Attrs[AttrName], n.Attrs["#id"] = name, id
 	switch strings.ToLower(typ) {
 	case "", "member":
 		n.Attrs["#kind"] = "cluster"

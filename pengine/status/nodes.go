@@ -44,7 +44,6 @@ func (c *Cluster) applyStartupFencing(n *Node) {
 
 // unpackNodeAttrs adds the attributes and utilization values in an element to a node.
 func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
-	n.Attrs["#uname"], n.Attrs["#id"] = n.Name, string(n.ID)
 	if c.DC == nil && strings.EqualFold(string(n.ID), document.Get(c.Root, "dc-uuid")) {
 		c.DC = n
 		n.IsDC = true
