@@ -187,6 +187,7 @@ func TestCommandDuringExecutorOutageKeepsOrder(t *testing.T) {
 				tool := c.spawn(1, strings.Fields("quorate "+command)...)
 				c.pause(2 * time.Second)
 				c.startDaemons(3, "lrmd")
+				c.awaitText("node3.log", "the executor restarted")
 				c.pause(9 * time.Second)
 				_ = tool.Process.Kill()
 				_ = tool.Wait()
