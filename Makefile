@@ -67,16 +67,19 @@ test:
 
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
 # keep the others from running. All but simulation, fencing and mutants need root.
-SUITE ?= upgrade watchdog safety simulation fencing mutants soak
+SUITE ?= upgrade watchdog guests safety simulation fencing mutants soak
 LONG_TEST = $(GO) test -vet=off -count=1 -timeout 4h
 test-full:
 	@$(MAKE) --no-print-directory -j1 -k $(addprefix suite-,$(SUITE))
 
-.PHONY: suite-upgrade suite-watchdog suite-safety suite-simulation suite-fencing suite-mutants suite-soak
+.PHONY: suite-upgrade suite-watchdog suite-guests suite-safety suite-simulation suite-fencing suite-mutants suite-soak
 suite-upgrade:
 	QUORATE_UPGRADE_FROM=all $(LONG_TEST) -v ./test/e2e -run TestUpgrade
 suite-watchdog:
 	E2E_WATCHDOG=1 $(LONG_TEST) -v ./test/e2e -run 'Watchdog|SBD|SafeMode'
+suite-guests: build
+	test/e2e/guest-packages.sh $(BIN)/guests
+	QUORATE_QEMU='$(CURDIR)/$(BIN)/guests' QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 2 ./lrmd/reset
 UNIT_SAFETY_TESTS = \
 	TestMoveSurvivesRestartsOfBothExecutors TestStopOutlastsExecutorUnderSystemd TestSlowMonitorsDoNotTimeEachOtherOut \
 	TestShutdownWithHealthyUnitsCausesNoFencing TestMachineShutdownKeepsTheOrderOfUnits \
