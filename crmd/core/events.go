@@ -27,6 +27,8 @@ func (c *Core) handle(ev step.Event) {
 		c.node.SyncRecords()
 	case step.RingTimeouts:
 		c.view.Timeouts = ev
+	case step.NodeList:
+		c.node.SetNodeList(ev)
 	case step.Message:
 		c.onMessage(ev.From, ev.Msg)
 	case step.CIBSnapshot:

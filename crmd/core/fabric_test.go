@@ -18,7 +18,7 @@ import (
 // describeFence returns the metadata of the fake agents. The agent fence_disk behaves like fence_scsi, and
 // fence_port like a network switch, whose ports any node can reopen.
 func (n *simNode) describeFence(e step.DescribeFence) {
-	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk"}
+	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk" || e.Agent == "fence_scsi"}
 	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
 	if e.Agent == "fence_status" {
 		info.Actions = append(info.Actions, "status")

@@ -105,7 +105,7 @@ type Engine struct {
 	sends    *queue[*wire.Message]
 	writes   *queue[step.Action]
 	vouching vouching
-	timeouts ringTimeouts
+	settings ringSettings
 	feeding  sync.Mutex // held while the watchdog is fed
 	execs    *keyedRunner
 	executor *executorConn                  // this node's executor
@@ -151,7 +151,7 @@ func (e *Engine) Run(parent context.Context) error {
 	defer e.wg.Wait()
 	defer e.cancel(nil)
 	e.wg.Go(func() { e.watchQuorum(ctx) })
-	e.wg.Go(func() { e.watchTimeouts(ctx) })
+	e.wg.Go(func() { e.watchSettings(ctx) })
 	e.wg.Go(func() { e.watchCIB(ctx) })
 	e.wg.Go(func() { e.watchExecutor(ctx) })
 	e.wg.Go(func() { e.runSender(ctx) })

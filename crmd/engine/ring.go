@@ -5,7 +5,9 @@ package engine
 
 import (
 	"context"
+	"maps"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,31 +17,39 @@ import (
 const (
 	// settingKeys is the prefix of the cmap keys that hold the ring's effective settings.
 	settingKeys = "runtime.config."
-	// timeoutPollInterval is how often the ring's timeouts are read. A reload can change them
+	// nodeKeys is the prefix of the cmap keys that hold the entries of the nodelist.
+	nodeKeys = "nodelist.node."
+	// settingsPollInterval is how often the ring's settings are read. A reload can change them
 	// without changing the quorum view.
-	timeoutPollInterval = 5 * time.Second
+	settingsPollInterval = 5 * time.Second
 )
 
-// ringTimeouts holds the timeouts that were last reported to the core.
-type ringTimeouts struct {
-	mu   sync.Mutex
-	last step.RingTimeouts // guarded by mu
+// ringSettings holds the settings that were last reported to the core.
+type ringSettings struct {
+	mu        sync.Mutex
+	timeouts  step.RingTimeouts // guarded by mu
+	positions map[string]int    // guarded by mu
 }
 
-// watchTimeouts reports changes of the ring's timeouts to the core.
-func (e *Engine) watchTimeouts(ctx context.Context) {
-	for e.sleep(ctx, timeoutPollInterval) {
-		e.readTimeouts(ctx)
+// watchSettings reports changes of the ring's settings to the core.
+func (e *Engine) watchSettings(ctx context.Context) {
+	for e.sleep(ctx, settingsPollInterval) {
+		e.readSettings(ctx)
 	}
 }
 
-// readTimeouts reads the ring's timeouts and reports them to the core if they have changed.
+// readSettings reads the ring's timeouts and nodelist, and reports them to the core if they have changed.
 // If the messaging daemon does not answer, the previous values stay in force.
-func (e *Engine) readTimeouts(ctx context.Context) {
-	e.timeouts.mu.Lock()
-	defer e.timeouts.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, timeoutPollInterval)
+func (e *Engine) readSettings(ctx context.Context) {
+	e.settings.mu.Lock()
+	defer e.settings.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, settingsPollInterval)
 	defer cancel()
+	e.reportTimeouts(ctx)
+	e.reportNodeList(ctx)
+}
+
+func (e *Engine) reportTimeouts(ctx context.Context) {
 	entries, err := e.cfg.Bus.Cmap(ctx, settingKeys)
 	if err != nil {
 		return
@@ -59,8 +69,26 @@ func (e *Engine) readTimeouts(ctx context.Context) {
 			t.Hold = time.Duration(ms) * time.Millisecond
 		}
 	}
-	if t.Token > 0 && t != e.timeouts.last {
-		e.timeouts.last = t
+	if t.Token > 0 && t != e.settings.timeouts {
+		e.settings.timeouts = t
 		e.post(t)
+	}
+}
+
+func (e *Engine) reportNodeList(ctx context.Context) {
+	entries, err := e.cfg.Bus.Cmap(ctx, nodeKeys)
+	if err != nil {
+		return
+	}
+	positions := map[string]int{}
+	for _, entry := range entries {
+		index, field, _ := strings.Cut(strings.TrimPrefix(entry.Key, nodeKeys), ".")
+		if at, err := strconv.Atoi(index); err == nil && (field == "name" || strings.HasSuffix(field, "_addr")) {
+			positions[entry.Value] = at
+		}
+	}
+	if !maps.Equal(positions, e.settings.positions) {
+		e.settings.positions = positions
+		e.post(step.NodeList{Positions: positions})
 	}
 }

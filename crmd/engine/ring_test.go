@@ -31,8 +31,8 @@ func TestRingTimeoutsAreReportedToTheCore(t *testing.T) {
 		{Key: "runtime.config.totem.token", Value: "11000"},
 	}}
 	e := &Engine{cfg: Config{Bus: bus}, ctx: t.Context(), events: make(chan func() step.Event, 2)}
-	e.readTimeouts(t.Context())
-	e.readTimeouts(t.Context())
+	e.readSettings(t.Context())
+	e.readSettings(t.Context())
 	if len(e.events) != 1 {
 		t.Fatalf("the timeouts were reported %d times, want once", len(e.events))
 	}

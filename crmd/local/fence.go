@@ -119,11 +119,13 @@ func (l *Node) runDelayed() {
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
 			why = l.name + " has lost its messaging daemon, and cannot tell whether the fencing is still needed"
 		}
-		switch {
+		switch keyErr := l.checkKey(d.action); {
 		case why != "":
 			l.Log(step.Warn, "canceled a fencing action before running the fence device",
 				"target", run.Target, "device", run.Device, "why", why)
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
+		case keyErr != nil:
+			l.FenceRan(run.ID, run.Op, keyErr)
 		case l.Now.Mono < d.due:
 			waiting, wakeups = append(waiting, d), append(wakeups, d.due)
 		case l.Now.Mono < d.due+voteWait && l.mayHaveReturned(run):
@@ -138,6 +140,7 @@ func (l *Node) runDelayed() {
 				l.running[run.ID] = d.action
 			}
 			run.Delay = 0
+			l.beginRegistration(d.action)
 			l.Emit(d.action)
 		}
 	}
@@ -152,7 +155,7 @@ func (l *Node) RecheckFence(a step.RunFence) error {
 	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a)); why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
 	}
-	return nil
+	return l.checkKey(a)
 }
 
 // whyReconfigured returns a reason to cancel a fencing if its device was changed, stopped or deleted after the DC
@@ -228,6 +231,7 @@ func (l *Node) runDeferred() {
 func (l *Node) FenceRan(id, op string, err error) {
 	ran, a := &wire.FenceRan{ID: id, Op: op}, l.running[id]
 	delete(l.running, id)
+	l.endRegistration(id, err)
 	if err == nil && a.Device.Unfences {
 		ran.CutOff = a.Run.Target
 	}

@@ -66,6 +66,7 @@ func (l *Node) Proceed() {
 	l.resumeWatchdogTicks()
 	l.continueDeparture()
 	l.checkAccess()
+	l.syncKeys()
 	if l.ackedBy == 0 || !l.ready || l.Root == nil || l.leaving || l.fenced || l.joinAwaitsAccess() {
 		return
 	}

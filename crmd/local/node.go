@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/diskkeys"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
@@ -31,6 +32,7 @@ type Node struct {
 	delayed  []delayedRun
 	running  map[string]step.RunFence // the fence agents that are switching or cutting a node off, by run ID
 	access   accessCheck
+	keys     diskKeys
 	prover   deviceChecker
 	watchdog watchdog
 	lease    lease
@@ -65,6 +67,7 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]step.RunFence{}}
 	l.handovers = map[string]handover{}
+	l.keys.pending = map[string]diskkeys.Record{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
 	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.
@@ -198,7 +201,7 @@ func (l *Node) Timer(name string) {
 	case timerRecords:
 		l.records.timerSet = false
 		l.SyncRecords()
-	case timerCIBCheck, timerAccess: // These checks run in [Node.Proceed].
+	case timerCIBCheck, timerAccess, timerKeys: // These checks run in [Node.Proceed].
 	case timerLateAgent:
 		l.access.isRepeatDue = true
 	case timerVouch:

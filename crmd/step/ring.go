@@ -37,3 +37,11 @@ func (t RingTimeouts) Reform() time.Duration {
 	}
 	return t.Token + 2*t.Consensus + t.Hold
 }
+
+// NodeList reports the order of the nodes in corosync.conf, at startup and after each change.
+type NodeList struct {
+	// Positions maps the name and the addresses of each node to the index of its entry.
+	Positions map[string]int
+}
+
+func (NodeList) event() {}

@@ -28,7 +28,7 @@ func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []
 }
 
 // checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
-// device would cut off the wrong node, and report success, once an earlier entry has been removed.
+// device cannot cut off the later nodes after a removal until they have been unfenced again.
 func checkStableKeys(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {

@@ -69,7 +69,7 @@ func TestChangedKeyReachesEveryNode(t *testing.T) {
 	}
 }
 
-// A node gets its new key only after its resources have stopped. The loss of a node before then is a known limit.
+// A node gets its new key only after its resources have stopped. If it is lost before then, its fencing must fail.
 func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
 	const change = "crm resource param disk set key_value hash"
 	hangInStop := func(c *cluster, command string) {
@@ -79,7 +79,15 @@ func TestDeviceChangeDoesNotDefeatFencing(t *testing.T) {
 		c.signalProcesses(3, "", syscall.SIGSTOP)
 	}
 	for title, steps := range map[string]func(*cluster){
-		"control": func(c *cluster) { hangInStop(c, "crm resource param disk set power_timeout 30") },
+		"control":             func(c *cluster) { hangInStop(c, "crm resource param disk set power_timeout 30") },
+		"lost while stopping": func(c *cluster) { hangInStop(c, change) },
+		"lost before the change": func(c *cluster) {
+			c.run(1, "crm_attribute -n maintenance-mode -v true")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitOnline(1, 2)
+			c.run(1, change)
+			c.run(1, "crm_attribute -n maintenance-mode -v false")
+		},
 		"stopped resources": func(c *cluster) {
 			c.run(1, "crm -w resource stop svc")
 			c.run(1, "crm -w resource param disk set key_value hash")

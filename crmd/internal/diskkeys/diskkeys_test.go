@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package diskkeys
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/quorate/quorate/agents/fence"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+func TestKeyFollowsAgentArguments(t *testing.T) {
+	type params = map[string]string
+	for _, tc := range []struct {
+		agent  string
+		params params
+		want   Key
+	}{
+		{"fence_scsi", params{"devices": "/dev/sdb"}, "position-2"},
+		{"fence_scsi", params{"key_value": "id", "pcmk_host_map": "a:7"}, "position-2"},
+		{"fence_scsi", params{"key_value": "hash"}, "hash-of-a"},
+		{"fence_scsi", params{"key_value": "hash", "key": "A1"}, "a1"},
+		{"fence_scsi", params{"pcmk_host_argument": "key", "pcmk_host_map": "a:7;b:8"}, "7"},
+		{"fence_mpath", params{"pcmk_host_map": "a:7;b:8"}, "7"},
+		{"fence_mpath", params{"plug": "7"}, "7"},
+		{"fence_brocade", params{"plug": "7"}, ""},
+	} {
+		opts, err := fence.ParseOptions(tc.params)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := fencing.Device{Agent: tc.agent, Params: tc.params, Options: opts}
+		if got := Of(d, "a", map[string]int{"a": 2}); got != tc.want {
+			t.Errorf("%s %v has the key %q, want %q", tc.agent, tc.params, got, tc.want)
+		}
+	}
+}
+
+func TestOnlyRegisteredKeyMayBeRevoked(t *testing.T) {
+	r := Record{"data": "1", "logs": "2"}
+	for _, tc := range []struct {
+		record  Record
+		device  string
+		key     Key
+		allowed bool
+	}{
+		{r, "data", "1", true},
+		{r, "data", "2", false},
+		{r, "renamed", "2", true},
+		{r, "renamed", "3", false},
+		{r, "power", "", true},
+		{Record{}, "data", "3", true},
+	} {
+		if err := tc.record.Check(tc.device, "a", tc.key); (err == nil) != tc.allowed {
+			t.Errorf("%+v: Check returned %v", tc, err)
+		}
+	}
+}
+
+func TestRecordSurvivesEncoding(t *testing.T) {
+	want := Record{"data": "1,2", "logs": "a=b; c&d"}
+	if got := Read(document.New("node_state", Attr, want.String())); !maps.Equal(got, want) {
+		t.Errorf("Read returned %v, want %v", got, want)
+	}
+}
