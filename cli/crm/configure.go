@@ -337,42 +337,46 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 || slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
+	// Stop all resources before deleting anything. A stop can change the resource's clone or group, which would conflict
+	// with an earlier deletion of that object.
 	var wrong []error
+	var stopped []string
 	active := sh.currentlyActive(ctx, args)
 	for _, id := range sh.session.conf.ConstraintsFirst(args) {
-		if err := sh.removeOne(ctx, id, slices.Contains(active, id), force); err != nil {
+		if err := sh.ensureStopped(ctx, id, slices.Contains(active, id), force); err != nil {
 			wrong = append(wrong, err)
+		} else {
+			stopped = append(stopped, id)
+		}
+	}
+	for _, id := range stopped {
+		if _, ok := sh.session.conf.Find(id); ok || !sh.force {
+			wrong = append(wrong, sh.session.conf.Delete(id))
+			sh.printNotes()
 		}
 	}
 	return errors.Join(wrong...)
 }
 
-func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) error {
+// ensureStopped stops the services that would be deleted with an object. Without force, it returns an error instead.
+func (sh *shell) ensureStopped(ctx context.Context, id string, active, force bool) error {
 	conf := sh.session.conf
-	o, ok := conf.Find(id)
-	if !ok && sh.force {
-		return nil
-	}
 	if users := conf.TemplateUsers(id); len(users) > 0 { // deleting a template also deletes the primitives that use it
 		for _, user := range sh.currentlyActive(ctx, users) {
-			if err := sh.removeOne(ctx, user, true, force); err != nil {
+			if err := sh.ensureStopped(ctx, user, true, force); err != nil {
 				return err
 			}
 		}
 	}
 	// Only deleting a primitive or a bundle stops a service. The members of a deleted group or clone
 	// remain in the configuration.
-	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle")
-	if stops && active {
-		if !force {
-			return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
-		}
-		if err := sh.stopBeforeDelete(ctx, id); err != nil {
-			return err
-		}
+	switch o, ok := conf.Find(id); {
+	case !ok || !active || o.Kind.Name != "primitive" && o.Kind.Name != "bundle":
+		return nil
+	case !force:
+		return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
 	}
-	defer sh.printNotes()
-	return sh.session.conf.Delete(id)
+	return sh.stopBeforeDelete(ctx, id)
 }
 
 // currentlyActive filters a list of resource IDs, keeping the active resources. It uses the current

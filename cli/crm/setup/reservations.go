@@ -36,7 +36,7 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	}
 	for _, r := range derivedKeyDevices(root, cluster) {
 		if cluster.Params(r, nil)["key_value"] != "hash" {
-			return fmt.Errorf("%s derives its keys from positions in the node list, and would fence the wrong nodes afterward: "+
+			return fmt.Errorf("%s derives its keys from positions in the node list, so the keys of running nodes would change: "+
 				"stop the resources that use its disks, and run 'crm -w resource param %[1]s set key_value hash' while it is started",
 				r.XMLID())
 		}
