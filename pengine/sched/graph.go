@@ -345,6 +345,11 @@ func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 	if a.rsc != nil {
 		s.addGuestMeta(a, attrs)
 	}
+	if g.Kind == graph.RscOp && a.rsc != nil && a.intervalMS() == 0 && s.c.IsRunByQuorate() {
+		if ms := s.c.StopTimeoutMS(a.rsc.Resource); ms > 0 {
+			attrs.add(status.StopTimeoutParam, strconv.FormatUint(uint64(ms), 10))
+		}
+	}
 	g.Attributes = make([]graph.Attr, 0, len(attrs.list))
 	for _, at := range attrs.list {
 		if isXMLAttributeName(at.Name) {

@@ -154,6 +154,11 @@ func (c *Cluster) OpMeta(r *Resource, n *Node, task string, intervalMS uint, op 
 			meta["timeout"] = v
 		}
 	}
+	if r.Is(Removed) && r.Parent == nil && (task == "stop" || task == "demote") {
+		if ms := c.StopTimeoutMS(r); ms > millis(meta["timeout"]) {
+			meta["timeout"] = strconv.FormatUint(uint64(max(ms, DefaultTimeoutMS)), 10) + "ms"
+		}
+	}
 	meta["timeout"] = timeoutMS(meta["timeout"])
 	c.checkOnFail(r, task, op, meta)
 	c.normalizeStartDelay(meta, intervalMS)

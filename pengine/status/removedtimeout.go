@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"cmp"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
+)
+
+// A resource that is deleted or renamed while it runs has no configured operations. With the default timeout, a slow
+// stop would get its node fenced. The scheduler therefore passes the time that a resource needs to each of its one-shot
+// operations, and the controller stores that time in the history.
+const (
+	// StopTimeoutParam is the parameter of an operation that holds the result of [Cluster.StopTimeoutMS].
+	StopTimeoutParam = "CRM_meta_stop_timeout"
+	// StopTimeoutAttr is the attribute of a history entry that holds the value of [StopTimeoutParam].
+	StopTimeoutAttr = "op-stop-timeout"
+)
+
+// StopTimeoutMS returns the longer of a resource's own stop and demote timeouts, or 0 if it has neither. For a removed
+// resource, it returns the longest such time in the history.
+func (c *Cluster) StopTimeoutMS(r *Resource) (ms uint) {
+	for _, task := range []string{"stop", "demote"} {
+		if op := r.Operation(task, 0, true); op != nil {
+			meta := map[string]string{}
+			rule.Blocks(op, "meta_attributes", "", c.ruleInput(), meta)
+			ms = max(ms, millis(cmp.Or(document.Get(op, "timeout"), meta["timeout"])))
+		}
+	}
+	if !r.Is(Removed) {
+		return ms
+	}
+	for _, history := range c.historiesOf(cmp.Or(r.HistoryID, r.ID)) {
+		for op := range document.Children(history, "lrm_rsc_op") {
+			ms = max(ms, millis(document.Get(op, StopTimeoutAttr)+"ms"))
+		}
+	}
+	return ms
+}
