@@ -54,13 +54,15 @@ func TestFencingWithChangedKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestNodeIsUnfencedOnceWhenItsPositionChanges(t *testing.T) {
+func TestMovedNodeCanBeFencedWithHashedKey(t *testing.T) {
 	c, n := reservationCluster(t)
-	moved, unmoved := c.unfencings(n), c.unfencings(c.nodes[0])
+	before := c.unfencings(n)
 	c.placeNode3At(2)
 	c.runFor(time.Minute)
-	if got, others := c.unfencings(n)-moved, c.unfencings(c.nodes[0])-unmoved; got != 1 || others != 0 {
-		c.fatalf("node3 was unfenced %d times and node1 %d times, want 1 and 0", got, others)
+	c.configure("resources", deviceParameter("key_value", "hash"))
+	c.runFor(time.Minute)
+	if got := c.unfencings(n) - before; got != 1 {
+		c.fatalf("node3 was unfenced %d times, want once", got)
 	}
 	c.crash(n.i)
 	c.awaitRecovery(time.Minute)

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,7 +67,7 @@ func (l *Node) startDeviceChecks() {
 		for _, target := range targets {
 			if can, _ := d.Targets(target); can && !d.Banned[l.name] && d.Agent != fencing.WatchdogAgent {
 				round = append(round, step.CheckFence{Device: d, Target: target})
-				fmt.Fprintln(&subject, d.ID, d.Agent, d.Params, target)
+				fmt.Fprintln(&subject, d.ID, d.Agent, d.Params, target, l.checkKey(d, target))
 			}
 		}
 	}
@@ -98,7 +99,7 @@ func (l *Node) checkNext() {
 func (l *Node) FenceChecked(err error) {
 	p := &l.prover
 	done, proof := p.round[0], fencing.Proof{At: l.Now.Wall.Unix()}
-	if err != nil {
+	if err := cmp.Or(l.checkKey(done.Device, done.Target), err); err != nil {
 		proof.Why = fmt.Sprintf("%.*s", maxWhy, err.Error())
 		proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget
 		if !proof.Foreign {

@@ -4,6 +4,7 @@
 package local
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,55 +15,67 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/diskkeys"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 const (
 	timerKeys = "disk keys"
 	// keysPause is the time between two attempts to bring the CIB up to date with this node's keys.
 	keysPause = 2 * time.Second
+	// noDigest replaces the digests of a node's unfencing, so that the scheduler unfences the node again.
+	noDigest = "none"
 )
 
 // diskKeys holds this node's reservation keys; see package [diskkeys].
 type diskKeys struct {
-	positions  map[string]int             // see [step.NodeList]
-	registered diskkeys.Record            // nil until the node has joined or has been unfenced
-	pending    map[string]diskkeys.Record // the keys that running agents are registering, by run ID
-	nextAt     time.Duration              // the earliest time for the next write
+	positions  map[string]int          // see [step.NodeList]
+	registered diskkeys.Record         // nil until the node has joined or has been unfenced
+	pending    map[string]diskkeys.Use // the keys that running agents are registering, by run ID
+	configured []diskkeys.Use          // the cached result of [Node.configuredKeys], or nil
+	hasAsked   bool                    // the CIB has shown this node's request for a new unfencing
+	nextAt     time.Duration           // the earliest time for the next write
 }
 
 // SetNodeList handles a change of the nodelist.
-func (l *Node) SetNodeList(list step.NodeList) { l.keys.positions = list.Positions }
+func (l *Node) SetNodeList(list step.NodeList) {
+	l.keys.positions, l.keys.configured = list.Positions, nil
+}
 
-// checkKey returns an error if a fencing would revoke another key than the one that its target has registered.
-func (l *Node) checkKey(a step.RunFence) error {
-	n := l.Peers.ByName(a.Run.Target)
-	if n == nil || a.Run.Action == "on" {
-		return nil
+// checkKey returns an error if a device would revoke another key than the one that its target has registered.
+func (l *Node) checkKey(d fencing.Device, target string) error {
+	if n := l.Peers.ByName(target); n != nil {
+		if err := diskkeys.Read(l.NodeState(n.UUID())).Check(diskkeys.UseOf(d, target, l.keys.positions)); err != nil {
+			return fmt.Errorf("device %s cannot cut off %s, because %w", d.ID, target, err)
+		}
 	}
-	key := diskkeys.Of(a.Device, a.Run.Target, l.keys.positions)
-	return diskkeys.Read(l.NodeState(n.UUID())).Check(a.Device.ID, n.Name, key)
+	return nil
+}
+
+// checkKeyOfRun is like [Node.checkKey] for an order to run a device.
+func (l *Node) checkKeyOfRun(a step.RunFence) error {
+	if err := l.checkKey(a.Device, a.Run.Target); err != nil && a.Run.Action != "on" {
+		return fmt.Errorf("%w; switch the node off, and run stonith_admin --confirm %s", err, a.Run.Target)
+	}
+	return nil
 }
 
 // beginRegistration notes the key that an agent is about to register for this node, if there is one.
 func (l *Node) beginRegistration(a step.RunFence) {
-	key := diskkeys.Of(a.Device, a.Run.Target, l.keys.positions)
-	if key != "" && a.Run.Action == "on" && strings.EqualFold(a.Run.Target, l.name) {
-		l.keys.pending[a.Run.ID] = diskkeys.Record{a.Device.ID: key}
+	use := diskkeys.UseOf(a.Device, a.Run.Target, l.keys.positions)
+	if use.Key != "" && a.Run.Action == "on" && strings.EqualFold(a.Run.Target, l.name) {
+		l.keys.pending[a.Run.ID] = use
+		l.registeredKeys().Begin(use)
+		l.writeKeys()
 	}
 }
 
-// endRegistration records the key that a successful agent has registered, and forgets the keys of deleted devices.
+// endRegistration records the key that an agent has registered if it has succeeded.
 func (l *Node) endRegistration(runID string, err error) {
-	added := l.keys.pending[runID]
-	delete(l.keys.pending, runID)
-	if added == nil || err != nil {
-		return
+	if use, ok := l.keys.pending[runID]; ok && err == nil {
+		l.registeredKeys().Complete(use, l.configuredKeys())
+		l.writeKeys()
 	}
-	maps.DeleteFunc(l.registeredKeys(), func(id string, _ diskkeys.Key) bool {
-		return document.ByID(document.Section(l.Root, "resources"), "primitive", id) == nil
-	})
-	maps.Copy(l.registeredKeys(), added)
-	l.writeKeys()
+	delete(l.keys.pending, runID)
 }
 
 // registeredKeys returns this node's keys. A new controller takes them from the CIB.
@@ -73,27 +86,52 @@ func (l *Node) registeredKeys() diskkeys.Record {
 	return l.keys.registered
 }
 
-// syncKeys restores this node's keys if the CIB has lost them. It also requests a new unfencing if a key has changed
-// with the nodelist, because the scheduler notices only changes of parameters.
+// configuredKeys returns the keys that the fence devices would now use for this node.
+func (l *Node) configuredKeys() []diskkeys.Use {
+	if l.keys.configured == nil {
+		l.keys.configured = []diskkeys.Use{}
+		for _, d := range l.Devices(l.name) {
+			if can, _ := d.Targets(l.name); can {
+				l.keys.configured = append(l.keys.configured, diskkeys.UseOf(d, l.name, l.keys.positions))
+			}
+		}
+	}
+	return l.keys.configured
+}
+
+// syncKeys restores this node's keys if the CIB has lost them, and requests an unfencing if they are outdated. It makes
+// only one request, because each unfencing restarts resources.
 func (l *Node) syncKeys() {
-	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 || l.Now.Mono < l.keys.nextAt {
+	if !l.Joined() || l.Root == nil || l.leaving || l.fenced || len(l.registeredKeys()) == 0 {
 		return
 	}
-	if !maps.Equal(l.keys.registered, diskkeys.Read(l.NodeState(l.uuid))) {
+	k := &l.keys
+	isOutdated := k.registered.NeedsUnfencing(l.configuredKeys())
+	k.hasAsked = isOutdated && (k.hasAsked || l.Seen.Attr(l.uuid, "#digests-all") == noDigest)
+	switch {
+	case l.Now.Mono < k.nextAt:
+	case !maps.Equal(k.registered, diskkeys.Read(l.NodeState(l.uuid))):
 		l.writeKeys()
-	}
-	current := diskkeys.AtPosition(l.name, l.keys.positions)
-	for _, id := range slices.Sorted(maps.Keys(l.keys.registered)) {
-		if key := l.keys.registered[id]; !key.IsPositional() || current == "" || key == current || !l.isShownUnfenced() {
-			continue
-		}
+	case isOutdated && !k.hasAsked && l.isShownUnfenced() && !l.Fences.IsPending(l.name):
 		l.pauseKeys()
-		usesPosition := func(d fencing.Device) bool { return d.ID == id && diskkeys.Of(d, l.name, l.keys.positions) == current }
-		if slices.ContainsFunc(l.unfencingDevices(), usesPosition) {
-			l.Log(step.Warn, "this node has to be unfenced again, because its key has changed with its position in the nodelist; "+
-				"set key_value=hash to avoid that", "device", id)
-			l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: "#node-unfenced", Value: "0"}})
-		}
+		l.requestUnfencing()
+	}
+}
+
+// requestUnfencing makes the scheduler unfence this node, unless it will do so anyway because a device has changed.
+func (l *Node) requestUnfencing() {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return
+	}
+	n := c.FindNode(l.name)
+	hasChanged := func(r *status.Resource) bool { return c.UnfencingDigest(r, n).Result == status.DigestChanged }
+	if n == nil || slices.ContainsFunc(c.UnfencingDevices(), hasChanged) {
+		return
+	}
+	l.Log(step.Warn, "this node has to be unfenced again, because no fence device would revoke its key", "keys", l.keys.registered.String())
+	for _, name := range []string{"#digests-secure", "#digests-all"} {
+		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: name, Value: noDigest}})
 	}
 }
 

@@ -119,7 +119,7 @@ func (l *Node) runDelayed() {
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
 			why = l.name + " has lost its messaging daemon, and cannot tell whether the fencing is still needed"
 		}
-		switch keyErr := l.checkKey(d.action); {
+		switch keyErr := l.checkKeyOfRun(d.action); {
 		case why != "":
 			l.Log(step.Warn, "canceled a fencing action before running the fence device",
 				"target", run.Target, "device", run.Device, "why", why)
@@ -155,7 +155,7 @@ func (l *Node) RecheckFence(a step.RunFence) error {
 	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a)); why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
 	}
-	return l.checkKey(a)
+	return l.checkKeyOfRun(a)
 }
 
 // whyReconfigured returns a reason to cancel a fencing if its device was changed, stopped or deleted after the DC

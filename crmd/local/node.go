@@ -67,7 +67,7 @@ type Node struct {
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]step.RunFence{}}
 	l.handovers = map[string]handover{}
-	l.keys.pending = map[string]diskkeys.Record{}
+	l.keys.pending = map[string]diskkeys.Use{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
 	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.
@@ -140,6 +140,7 @@ func (l *Node) CIBReplaced() {
 
 // Configured handles a possible change of the configuration.
 func (l *Node) Configured() {
+	l.keys.configured = nil
 	l.runDeferred()
 	l.scheduleDeviceChecks()
 	l.configureSBD()

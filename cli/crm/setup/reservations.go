@@ -28,7 +28,7 @@ func derivedKeyDevices(root *etree.Element, cluster *status.Cluster) (devices []
 }
 
 // checkStableKeys returns an error if a fence device identifies nodes by their position in the node list. Such a
-// device cannot cut off the later nodes after a removal until they have been unfenced again.
+// device cannot cut off the later nodes after a removal.
 func checkStableKeys(root *etree.Element, now time.Time) error {
 	cluster, err := status.Unpack(root, status.Settings{Now: now, LocationOnly: true})
 	if err != nil {
@@ -36,7 +36,7 @@ func checkStableKeys(root *etree.Element, now time.Time) error {
 	}
 	for _, r := range derivedKeyDevices(root, cluster) {
 		if cluster.Params(r, nil)["key_value"] != "hash" {
-			return fmt.Errorf("%s derives its keys from positions in the node list, so the keys of running nodes would change: "+
+			return fmt.Errorf("%s derives its keys from positions in the node list, and could not fence the later nodes afterward: "+
 				"stop the resources that use its disks, and run 'crm -w resource param %[1]s set key_value hash' while it is started",
 				r.XMLID())
 		}

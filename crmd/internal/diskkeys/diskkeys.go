@@ -10,6 +10,7 @@ package diskkeys
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -30,32 +31,40 @@ const Attr = "disk_keys"
 // A Key identifies a node's reservation key. It is the key itself, or says how the agent derives the key.
 type Key string
 
-const positionPrefix = "position-"
+const (
+	positionPrefix = "position-"
+	// unknown is the key of a node whose unfencing with a new key has begun and has not succeeded.
+	unknown Key = "unknown"
+	// unknownPosition is the key of a node that was unfenced after it had moved in the nodelist. Its new key has belonged
+	// to another node, and fence_scsi silently skips the registration if that key holds the reservation.
+	unknownPosition = positionPrefix + unknown
+)
 
-// IsPositional reports whether the key depends on the node's position in the nodelist.
-func (k Key) IsPositional() bool { return strings.HasPrefix(string(k), positionPrefix) }
+func (k Key) isPositional() bool { return strings.HasPrefix(string(k), positionPrefix) }
 
-// AtPosition returns the key that fence_scsi uses for a node by default, or "" if the node's position is unknown.
-func AtPosition(node string, positions map[string]int) Key {
-	if at, ok := positions[node]; ok {
-		return Key(positionPrefix + strconv.Itoa(at))
-	}
-	return ""
+// A Use is the key that a device uses for a node, and the disks on which it does so.
+type Use struct {
+	Key   Key
+	Disks []string
 }
 
-// Of returns the key that a device would use for a node, or "" if the device uses none or the key is unknown.
-func Of(d fencing.Device, node string, positions map[string]int) Key {
-	if d.Agent != "fence_scsi" && d.Agent != "fence_mpath" {
-		return ""
+// UseOf returns what a device would register or revoke for a node. It returns the zero value if the device uses no
+// keys, or if the key depends on a position in the nodelist that is unknown.
+func UseOf(d fencing.Device, node string, positions map[string]int) Use {
+	disks := d.ReservedDisks()
+	if len(disks) == 0 {
+		return Use{}
 	}
 	args := arguments(d, node)
-	switch {
+	switch at, isListed := positions[node]; {
 	case args["key"] != "" || d.Agent == "fence_mpath":
-		return Key(strings.ToLower(cmp.Or(args["key"], args["port"], args["plug"])))
+		return Use{Key(strings.ToLower(cmp.Or(args["key"], args["port"], args["plug"]))), disks}
 	case cmp.Or(args["key_value"], args["key-value"]) == "hash":
-		return Key("hash-of-" + node)
+		return Use{Key("hash-of-" + node), disks}
+	case isListed:
+		return Use{Key(positionPrefix + strconv.Itoa(at)), disks}
 	}
-	return AtPosition(node, positions)
+	return Use{}
 }
 
 // arguments returns the arguments that a device's agent would receive for a node.
@@ -70,15 +79,15 @@ func arguments(d fencing.Device, node string) map[string]string {
 	return args
 }
 
-// A Record maps the ID of each device that has unfenced a node to the key that the device registered.
+// A Record holds the key that a node has registered on each disk. A node has only one key on a disk.
 type Record map[string]Key
 
 // Read returns the record in a node_state element, without any malformed entries. The record is never nil.
 func Read(state *etree.Element) Record {
 	values, _ := url.ParseQuery(document.Get(state, Attr))
 	r := Record{}
-	for id := range values {
-		r[id] = Key(values.Get(id))
+	for disk := range values {
+		r[disk] = Key(values.Get(disk))
 	}
 	return r
 }
@@ -86,22 +95,72 @@ func Read(state *etree.Element) Record {
 // String returns the record as the value of [Attr].
 func (r Record) String() string {
 	values := url.Values{}
-	for id, key := range r {
-		values.Set(id, string(key))
+	for disk, key := range r {
+		values.Set(disk, string(key))
 	}
 	return values.Encode()
 }
 
-// Check returns an error if a device would revoke a key that the record's node has not registered. A device that is
-// not in the record, such as a renamed one, must use the key of a device that is. An empty record allows any key.
-func (r Record) Check(device, node string, key Key) error {
-	registered := slices.Sorted(maps.Values(r))
-	if own, ok := r[device]; ok {
-		registered = []Key{own}
+// hasMoved reports whether the node has registered the key of another position than the given key's.
+func (r Record) hasMoved(key Key) bool {
+	isOther := func(k Key) bool { return k.isPositional() && k != key }
+	return key.isPositional() && slices.ContainsFunc(slices.Collect(maps.Values(r)), isOther)
+}
+
+// Begin records that an unfencing has begun. The agent may replace the key on some disks and then fail.
+func (r Record) Begin(u Use) {
+	doubt := unknown
+	if r.hasMoved(u.Key) {
+		doubt = unknownPosition
 	}
-	if key == "" || len(registered) == 0 || slices.Contains(registered, key) {
-		return nil
+	for _, disk := range u.Disks {
+		if old, ok := r[disk]; ok && old != u.Key && old != unknownPosition {
+			r[disk] = doubt
+		}
 	}
-	return fmt.Errorf("device %s cannot cut off %s, whose key has changed from %s to %s since its unfencing; "+
-		"switch the node off, and run stonith_admin --confirm %[2]s", device, node, registered[0], key)
+}
+
+// Complete records a successful unfencing, and forgets the disks that are no longer configured.
+func (r Record) Complete(u Use, configured []Use) {
+	if r.hasMoved(u.Key) {
+		u.Key = unknownPosition
+	}
+	maps.DeleteFunc(r, func(disk string, _ Key) bool {
+		return !slices.ContainsFunc(configured, func(c Use) bool { return slices.Contains(c.Disks, disk) })
+	})
+	for _, disk := range u.Disks {
+		r[disk] = u.Key
+	}
+}
+
+// NeedsUnfencing reports whether the node has a key that no device would revoke, and that an unfencing would replace.
+func (r Record) NeedsUnfencing(configured []Use) bool {
+	for _, u := range configured {
+		for _, disk := range u.Disks {
+			revokes := func(c Use) bool { return c.Key == r[disk] && slices.Contains(c.Disks, disk) }
+			if r[disk] != "" && !r.hasMoved(u.Key) && !slices.ContainsFunc(configured, revokes) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Check returns an error if a fencing would revoke a key that the node has not registered. A disk that is not in the
+// record may be another path to one that is, so any recorded key is accepted for it. An empty record accepts all keys.
+func (r Record) Check(u Use) error {
+	for _, disk := range u.Disks {
+		registered := slices.Sorted(maps.Values(r))
+		if own, ok := r[disk]; ok {
+			registered = []Key{own}
+		}
+		switch {
+		case len(registered) == 0 || slices.Contains(registered, u.Key):
+		case r.hasMoved(u.Key):
+			return errors.New("its key has changed with its position in the nodelist (set key_value=hash)")
+		default:
+			return fmt.Errorf("its key has changed from %s to %s since its unfencing", registered[0], u.Key)
+		}
+	}
+	return nil
 }

@@ -33,7 +33,7 @@ func TestKeyFollowsAgentArguments(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := fencing.Device{Agent: tc.agent, Params: tc.params, Options: opts}
-		if got := Of(d, "a", map[string]int{"a": 2}); got != tc.want {
+		if got := UseOf(d, "a", map[string]int{"a": 2}).Key; got != tc.want {
 			t.Errorf("%s %v has the key %q, want %q", tc.agent, tc.params, got, tc.want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestOnlyRegisteredKeyMayBeRevoked(t *testing.T) {
 	r := Record{"data": "1", "logs": "2"}
 	for _, tc := range []struct {
 		record  Record
-		device  string
+		disk    string
 		key     Key
 		allowed bool
 	}{
@@ -51,10 +51,9 @@ func TestOnlyRegisteredKeyMayBeRevoked(t *testing.T) {
 		{r, "data", "2", false},
 		{r, "renamed", "2", true},
 		{r, "renamed", "3", false},
-		{r, "power", "", true},
 		{Record{}, "data", "3", true},
 	} {
-		if err := tc.record.Check(tc.device, "a", tc.key); (err == nil) != tc.allowed {
+		if err := tc.record.Check(Use{tc.key, []string{tc.disk}}); (err == nil) != tc.allowed {
 			t.Errorf("%+v: Check returned %v", tc, err)
 		}
 	}
@@ -64,5 +63,30 @@ func TestRecordSurvivesEncoding(t *testing.T) {
 	want := Record{"data": "1,2", "logs": "a=b; c&d"}
 	if got := Read(document.New("node_state", Attr, want.String())); !maps.Equal(got, want) {
 		t.Errorf("Read returned %v, want %v", got, want)
+	}
+}
+
+func TestFailedUnfencingLeavesKeyInDoubt(t *testing.T) {
+	old, changed := Use{"1", []string{"data"}}, Use{"2", []string{"data"}}
+	r := Record{"data": old.Key}
+	r.Begin(changed)
+	if r.Check(old) == nil || r.Check(changed) == nil || !r.NeedsUnfencing([]Use{old}) {
+		t.Errorf("the record %v is trusted", r)
+	}
+	r.Complete(old, []Use{old})
+	if r.Check(old) != nil || r.NeedsUnfencing([]Use{old, changed}) || !r.NeedsUnfencing([]Use{changed}) {
+		t.Errorf("after a successful unfencing, the record is %v", r)
+	}
+}
+
+func TestUnfencingDoesNotRepairMovedNode(t *testing.T) {
+	r := Record{"data": "position-2"}
+	for _, key := range []Key{"position-1", "position-2", "hash-of-a"} {
+		u := Use{key, []string{"data"}}
+		r.Begin(u)
+		r.Complete(u, []Use{u})
+		if err := r.Check(u); (err != nil) != key.isPositional() || r.NeedsUnfencing([]Use{u}) {
+			t.Errorf("after an unfencing with %s, the record is %v and Check returns %v", key, r, err)
+		}
 	}
 }

@@ -62,11 +62,9 @@ func (c *cluster) keyOwners() (owners string) {
 }
 
 // By default, fence_scsi derives a node's key from its position in the nodelist, which changes if an earlier node is removed.
-// Without key_value=hash, the later nodes therefore have to be unfenced again.
+// The manual therefore prescribes key_value=hash.
 func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
-	for title, params := range map[string]string{
-		"removed": "", "replaced": "", "removed with hash": "key_value=hash", "replaced with hash": "key_value=hash", "converted": "",
-	} {
+	for title, params := range map[string]string{"removed": "key_value=hash", "replaced": "key_value=hash", "converted": ""} {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 4)
 			for n := 1; n <= 4; n++ {
@@ -80,7 +78,7 @@ func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 				"location device disk 100: node1\nproperty fencing-check-interval=10s")
 			c.awaitText("actions.log", "start node4")
 			c.awaitIdle(1)
-			if title == "converted" {
+			if params == "" {
 				c.run(1, "crm resource param disk set key_value hash")
 				c.awaitIdle(1)
 			}
@@ -94,7 +92,7 @@ func TestReservationIsRevokedAfterNodeRemoval(t *testing.T) {
 			}
 			c.run(1, "corosync-cfgtool -R")
 			c.run(1, "crm_node --force -R node2")
-			if !strings.HasPrefix(title, "removed") {
+			if title != "removed" {
 				conf := strings.Replace(c.read("node1/etc/corosync/corosync.conf"), "}\nlogging", entry+"}\nlogging", 1)
 				for n := 1; n <= 4; n++ {
 					c.write(name(n)+"/etc/corosync/corosync.conf", 0o644, conf)

@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// ReservedDisks returns the disks that a device protects with persistent reservations, or nil if it does not use
+// them. The result is "*" if the agent finds the disks itself.
+func (d *Device) ReservedDisks() []string {
+	if d.Agent != "fence_scsi" && d.Agent != "fence_mpath" {
+		return nil
+	}
+	if disks := strings.Fields(strings.ReplaceAll(d.Params["devices"], ",", " ")); len(disks) > 0 {
+		return disks
+	}
+	return []string{"*"}
+}
+
+// reservationProblems warns about the configurations in which a fencing succeeds although its target keeps a disk.
+func reservationProblems(c *status.Cluster, devices []Device) []string {
+	var list []string
+	for _, d := range devices {
+		if len(d.ReservedDisks()) > 0 && !c.EnableUnfencing {
+			list = append(list, d.warnNoUnfencing())
+		}
+	}
+	for _, n := range c.Nodes {
+		levels := Levels(c.Root, devices, n.Name)
+		for _, level := range levels {
+			if other, ok := findOtherDisk(level, slices.Concat(levels...)); ok && !n.Remote {
+				list = append(list, fmt.Sprintf("a node counts as fenced by %s although it keeps the disks of %s: "+
+					"list all disks in one device, or put the devices in one level of fencing-topology", level[0].ID, other.ID))
+				break
+			}
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+func (d *Device) warnNoUnfencing() string {
+	return d.ID + ": " + d.Agent + " has to unfence each node before the node runs resources: add meta provides=unfencing"
+}
+
+// findOtherDisk returns a device with a disk that the target of a level would keep. It ignores a level that does more
+// than revoke reservations.
+func findOtherDisk(level, devices []Device) (Device, bool) {
+	var revoked []string
+	for _, d := range level {
+		if len(d.ReservedDisks()) == 0 && !d.isHeuristic() {
+			return Device{}, false
+		}
+		revoked = append(revoked, d.ReservedDisks()...)
+	}
+	for _, d := range devices {
+		if slices.ContainsFunc(d.ReservedDisks(), func(disk string) bool { return !slices.Contains(revoked, disk) }) {
+			return d, true
+		}
+	}
+	return Device{}, false
+}

@@ -1,0 +1,245 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// logKeys logs the keys on the disk, the keys in the CIB and the warnings that an administrator would see.
+func (c *cluster) logKeys(node int) {
+	c.t.Helper()
+	recorded := regexp.MustCompile(`disk_keys="[^"]*"`).FindAllString(c.run(node, "cibadmin -Q"), -1)
+	c.t.Log("on the disk:", c.keyOwners(), "recorded:", recorded, "active:", c.activeNodes())
+	c.t.Log(c.try(node, "crm_verify -LV"))
+}
+
+// positionalCluster starts four nodes with positional keys, a service on node3 and the reservation on the given node.
+func positionalCluster(t *testing.T, holder int) *cluster {
+	t.Helper()
+	c := newCluster(t, 4)
+	for n := 1; n <= 4; n++ {
+		c.installSCSIAgent(n)
+	}
+	c.start(1, 2, 3, 4)
+	c.awaitOnline(1, 2, 3, 4)
+	c.loadConfig(1, "primitive disk stonith:fence_scsi params devices="+c.path("shared")+
+		` pcmk_host_list="node1 node2 node3 node4" meta provides=unfencing`+"\n"+service+preferNode3+
+		"\nlocation spare svc 50: node1\nlocation device disk 100: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	// The first node to be unfenced gets the reservation, so any node can be the holder.
+	c.check(os.Remove(c.path("disks/shared/holder")))
+	c.check(os.Symlink(name(holder), c.path("disks/shared/holder")))
+	return c
+}
+
+// removeSecondNode stops node2 and removes it from the nodelist, which moves node3 and node4 up by one position.
+func (c *cluster) removeSecondNode() {
+	c.t.Helper()
+	c.stop(2)
+	for _, n := range []int{1, 3, 4} {
+		conf := name(n) + "/etc/corosync/corosync.conf"
+		c.write(conf, 0o644, strings.Replace(c.read(conf), "node {\nname: node2\nnodeid: 2\nring0_addr: 127.0.0.12\n}\n", "", 1))
+	}
+	c.run(1, "corosync-cfgtool -R")
+	c.run(1, "crm_node --force -R node2")
+	c.pause(15 * time.Second)
+}
+
+// fence_scsi does not register a key that already holds the reservation. A node that moves to the holder's position
+// therefore keeps its former key, although its unfencing succeeds.
+func TestNodeAtPositionOfRemovedHolderRunsAlone(t *testing.T) {
+	for title, holder := range map[string]int{"control": 1, "holder removed": 2} {
+		t.Run(title, func(t *testing.T) {
+			c := positionalCluster(t, holder)
+			c.removeSecondNode()
+			c.awaitIdle(1)
+			c.awaitService(3)
+			c.logKeys(1)
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
+
+// After a removal, the agent derives node3's key for node4. Fencing node4 must not cut off node3.
+func TestFencingSparesNodeWithSameKey(t *testing.T) {
+	for title, prepare := range map[string]func(*cluster){
+		"control": func(*cluster) {},
+		"slow stop": func(c *cluster) {
+			c.loadConfig(1, service+" op stop timeout=120s interval=0")
+			c.awaitIdle(1)
+			c.write("slow-stop", 0o644, "60")
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := positionalCluster(t, 1)
+			prepare(c)
+			c.removeSecondNode()
+			c.logKeys(1)
+			c.signalProcesses(4, "", syscall.SIGSTOP)
+			c.pause(20 * time.Second)
+			if c.hasFile("active-node3") && !strings.Contains(c.keyOwners(), "node3") {
+				t.Errorf("node3 runs the service, but the disk has the keys %s\n%s", c.keyOwners(), c.run(1, "crm_mon -1"))
+			}
+		})
+	}
+}
+
+// An unfencing can register a new key on one disk and then fail on the next. Reverting the change must restore the key.
+func TestRevertAfterFailedUnfencingRestoresKey(t *testing.T) {
+	for title, params := range map[string]string{"control": "", "new key": "key_value=hash"} {
+		t.Run(title, func(t *testing.T) {
+			c := reservationCluster(t, "", "")
+			const device = `primitive disk stonith:fence_scsi params devices="%s" %s pcmk_host_list="node1 node2 node3" meta provides=unfencing`
+			c.run(1, "crm -w resource stop svc")
+			c.loadConfig(1, fmt.Sprintf(device, c.path("shared")+","+c.path("mistyped"), params))
+			c.awaitOutput(1, "crm_mon -1", "on of node3: Failed")
+			c.pause(20 * time.Second)
+			for c.t.Context().Err() == nil && strings.Contains(c.run(1, "crm_mon -1"), "Pending Fencing") {
+				c.pause(time.Second)
+			}
+			c.loadConfig(1, fmt.Sprintf(device, c.path("shared"), ""))
+			c.run(1, "crm resource start svc")
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.pause(5 * time.Second)
+			c.awaitIdle(1)
+			c.logKeys(1)
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
+
+// An administrator adds a device with hashed keys and then deletes the former device. A node has only one key on a
+// disk, so the device that unfenced it last has replaced the other device's key.
+func TestReplacementDeviceCanCutOff(t *testing.T) {
+	for title, id := range map[string]string{"control": "hashed", "sorted first": "by-hash"} {
+		t.Run(title, func(t *testing.T) {
+			c := reservationCluster(t, "", "")
+			c.run(1, "crm -w resource stop svc")
+			c.loadConfig(1, "primitive "+id+" stonith:fence_scsi params devices="+c.path("shared")+
+				` key_value=hash pcmk_host_list="node1 node2 node3" meta provides=unfencing`)
+			c.awaitIdle(1)
+			c.logKeys(1)
+			c.run(1, "crm -w resource stop disk")
+			c.run(1, "crm -w configure delete disk")
+			c.run(1, "crm -w resource start svc")
+			c.awaitService(3)
+			c.pause(5 * time.Second)
+			c.awaitIdle(1)
+			c.logKeys(1)
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
+
+// twoDiskCluster starts three nodes whose fence_scsi can use the disks "shared" and "other", and a service on node3.
+// In the configuration, @DIR@ stands for the directory of the disks.
+func twoDiskCluster(t *testing.T, config string) *cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	c.write("other", 0o644, "")
+	for n := 1; n <= 3; n++ {
+		c.installSCSIAgent(n)
+		file := name(n) + "/persist"
+		c.write(file, 0o755, strings.NewReplacer("mkdir", "for disk; do :; done\nmkdir", "disks/shared", "disks/${disk##*/}").Replace(c.read(file)))
+	}
+	c.start(1, 2, 3)
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, strings.ReplaceAll(config, "@DIR@", c.dir)+"\n"+service+preferNode3+"\nlocation spare svc 50: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	return c
+}
+
+// hashedDevice returns the configuration of a fence_scsi device that is named after its disk.
+func hashedDevice(disk string) string {
+	return "primitive " + disk + " stonith:fence_scsi params devices=@DIR@/" + disk +
+		` key_value=hash pcmk_host_list="node1 node2 node3" meta provides=unfencing` + "\n"
+}
+
+func TestLevelRevokesEveryDisk(t *testing.T) {
+	c := twoDiskCluster(t, hashedDevice("other")+hashedDevice("shared")+"fencing_topology other,shared")
+	c.run(1, "crm_verify -LV")
+	c.signalProcesses(3, "", syscall.SIGSTOP)
+	c.awaitText("actions.log", "start node1")
+	c.checkTakeoverFollowsRevocation()
+}
+
+func TestUnprotectedDiskDrawsWarning(t *testing.T) {
+	for want, config := range map[string]string{
+		"keeps the disks of shared": hashedDevice("other") + hashedDevice("shared"),
+		"has to unfence each node":  strings.Replace(hashedDevice("shared"), " meta provides=unfencing", "", 1),
+	} {
+		t.Run(want, func(t *testing.T) {
+			if out, _ := twoDiskCluster(t, config).try(1, "crm_verify -LV"); !strings.Contains(out, want) {
+				t.Errorf("crm_verify printed %q", out)
+			}
+		})
+	}
+}
+
+// The record of a node's key must outlast restarts, refreshes and an earlier fencing.
+func TestKeyRecordIsKept(t *testing.T) {
+	for title, event := range map[string]func(*cluster){
+		"controller restart": func(c *cluster) { c.signalProcesses(3, "crmd", syscall.SIGKILL) },
+		"refresh":            func(c *cluster) { c.run(1, "crm_resource --refresh") },
+		"earlier fencing":    func(c *cluster) { c.powerOff(3); c.awaitService(1); c.start(3) },
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := reservationCluster(t, "", "")
+			event(c)
+			c.pause(5 * time.Second)
+			c.awaitService(3)
+			c.awaitIdle(1)
+			c.run(1, "crm_attribute -n maintenance-mode -v true")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitOnline(1, 2)
+			c.run(1, "crm resource param disk set key_value hash")
+			c.run(1, "crm_attribute -n maintenance-mode -v false")
+			c.awaitOutput(1, "crm_mon -1", "its key has changed")
+		})
+	}
+}
+
+// The status names each node that has moved in the nodelist, and its advice makes the node fenceable again.
+func TestMovedNodeIsReportedAndRepaired(t *testing.T) {
+	for title, command := range map[string]string{
+		"control":          "crm_mon -1",
+		"standby":          "crm node standby node4",
+		"requires fencing": "crm resource meta svc set requires fencing",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := positionalCluster(t, 2)
+			c.run(1, "crm_attribute -n fencing-check-interval -v 10s")
+			c.run(1, command)
+			before := strings.Fields(c.keyOwners())
+			c.removeSecondNode()
+			c.awaitOutput(1, "crm_mon -1", "set key_value=hash")
+			t.Log(c.run(1, "crm_mon -1"))
+			c.run(1, "crm -w resource param disk set key_value hash")
+			if owners := c.keyOwners(); strings.Contains(owners, before[2]) || strings.Contains(owners, before[3]) {
+				t.Errorf("a node still has its former key: %s", owners)
+			}
+			c.write("actions.log", 0o644, "")
+			c.signalProcesses(3, "", syscall.SIGSTOP)
+			c.awaitText("actions.log", "start node1")
+			c.checkTakeoverFollowsRevocation()
+		})
+	}
+}
