@@ -118,7 +118,7 @@ func (g *Guard) inheritDeadline() (exit func()) {
 func (g *Guard) scheduleResetLocked(now time.Duration) {
 	g.cancelResetLocked()
 	if due := g.deadline; due > 0 {
-		g.resetTimer = g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, func() { g.enforce(due) })
+		g.resetTimer = g.Clock.AfterFunc(max(due-now, 0)+deviceHeadStart, g.enforce)
 	}
 }
 
@@ -128,12 +128,8 @@ func (g *Guard) cancelResetLocked() {
 	}
 }
 
-func (g *Guard) enforce(due time.Duration) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.deadline != due {
-		return
-	}
+// enforce resets the machine. It must not take mu, because a feed holds that lock for as long as the driver blocks.
+func (g *Guard) enforce() {
 	g.Log.Error("self-fencing this machine now", "how", sbd.Reset.String(), "why", "the watchdog was not fed in time")
 	if err := g.End(sbd.Reset); err != nil {
 		g.Log.Error("cannot reset this machine", "error", err.Error())

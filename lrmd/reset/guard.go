@@ -386,7 +386,7 @@ func (g *Guard) release() {
 	if g.reliedOn {
 		g.Log.Warn("stopping SBD monitoring while this node is still in the cluster; the watchdog will reset the node unless lrmd restarts",
 			"within", g.claims[sbdUser].timeout)
-	} else if g.name != "" {
+	} else if g.name != "" || g.deadline > 0 {
 		g.disarmForSBDLocked()
 	}
 }
