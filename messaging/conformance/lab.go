@@ -118,6 +118,7 @@ func (l *Lab) Config(id messaging.NodeID) engine.Config {
 			return l.Hub.Attach(h, AddrOf(id)), nil
 		},
 	}
+	cfg.Link.CheckLoss = true
 	if l.rings[id] == nil {
 		l.rings[id] = &memRing{}
 	}

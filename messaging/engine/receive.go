@@ -115,12 +115,12 @@ func (e *Engine) handleBatch(b *rxBatch) {
 		if p.kind == auth.Part {
 			p.kind, p.recv.Packet = from.parts.add(p.recv.Packet)
 		}
-		if p.kind == auth.Data {
+		if p.kind == auth.Data && e.links.Up(p.recv.From) {
 			e.todo = append(e.todo, &p.recv)
 		}
 	}
 	for i := range b.packets {
-		if p := &b.packets[i]; p.kind == auth.Token && e.peers[p.recv.From] != nil {
+		if p := &b.packets[i]; p.kind == auth.Token && e.links.Up(p.recv.From) {
 			e.todo = append(e.todo, &p.recv)
 		}
 	}

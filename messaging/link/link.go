@@ -34,6 +34,9 @@ type Config struct {
 	// value must therefore leave enough time for that restart. The required silence also prevents
 	// forged ICMP errors from marking a live peer as down.
 	RefusedSilence time.Duration
+	// CheckLoss makes a peer count as down while it loses most of its packets. The caller must then pass all heartbeats
+	// to [Core.Beat], and discard the other packets of a peer that is not [Core.Up].
+	CheckLoss bool
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
 	// with the highest Priority is preferred among equally good links.
@@ -185,6 +188,7 @@ type path struct {
 	refusals int
 	seq      uint32 // sequence number of our last heartbeat
 	in       quality
+	sample   lossSample
 	mtu      pmtu
 	latency  Latency
 	group    reach
@@ -194,6 +198,7 @@ type peerState struct {
 	links []int // ascending
 	paths [MaxLinks]*path
 	up    bool
+	check lossCheck
 	// route lists the links used for sending, and alive lists the links on which the
 	// peer is heard.
 	route, alive []int
@@ -217,6 +222,8 @@ type Core struct {
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
+	// checkLeft is the time until the current loss check ends.
+	checkLeft time.Duration
 }
 
 // New creates a link monitor that has no peers yet.
@@ -268,16 +275,20 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 		c.returned = c.maxNormalSilence()
 	}
 	p.silence, p.refusals = 0, 0
+	ps.check.wasHeard = true
 	if p.up && ps.up && !stale {
 		return nil
 	}
 	var out []Action
 	if !p.up {
-		p.up, p.in = true, quality{}
+		p.up, p.in, p.sample = true, quality{}, lossSample{}
 		p.mtu.startSearch()
 		out = append(out, &LinkChange{peer, link, true})
+		if !ps.up && ps.check.isOpen {
+			out = c.sendCheckProbes(peer, cleanRun, out)
+		}
 	}
-	if !ps.up {
+	if !ps.up && !ps.check.isOpen {
 		ps.up = true
 		out = append(out, &PeerUp{peer})
 	}
@@ -292,22 +303,24 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 		return nil
 	}
 	p.hearsUs, p.wellUs, p.group.hearsUs = b.Hears, b.Well, b.Group
+	var out []Action
 	if b.Seq != 0 {
+		out = c.recordSample(peer, p, b.Seq)
 		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}
-	if b.Ack != 0 {
+	if b.Ack > checkProbeSize {
 		c.onProbeReply(p, int(b.Ack))
 		p.latency.addSample(time.Duration(timestamp(now)-b.Echo)*time.Microsecond,
 			cmp.Or(c.cfg.Tuned[link].Samples, defaultLatencySamples))
 	}
 	c.reroute(c.peers[peer])
 	if !b.Probe || b.Size == 0 {
-		return nil
+		return out
 	}
 	p.idle = 0
 	answer := c.newHeartbeat(peer, p, 0)
 	answer.Ack, answer.Echo = b.Size, b.Stamp
-	return []Action{answer}
+	return append(out, answer)
 }
 
 // timestamp converts a time to a heartbeat timestamp.
@@ -317,7 +330,7 @@ func timestamp(now time.Duration) uint32 { return uint32(now / time.Microsecond)
 // and the peer must reply to it.
 func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good}
-	if size <= p.mtu.size { // the loss of a probe above the path MTU says nothing about link quality
+	if size <= max(p.mtu.size, checkProbeSize) { // the loss of a probe above the path MTU says nothing about link quality
 		p.seq++
 		b.Seq = p.seq
 	}
@@ -390,6 +403,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 			out = c.tickPath(id, c.peers[id].paths[l], step, out)
 		}
 	}
+	out = c.tickLossCheck(step, out)
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
@@ -414,7 +428,7 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
 
 // shouldDelayPeerDown reports whether to wait before declaring a silent peer dead. It returns true
-// if another peer is also unusually silent, or has only just been heard again. In both cases the
+// if another peer is also unusually silent, has not passed its loss check, or has only just been heard again. The
 // fault may be on this node. The delay prevents this failure:
 //
 //  1. Node 2 stops receiving. The last packet from node 1 arrived slightly before the last one
@@ -431,7 +445,7 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 // A peer counts as unusually silent after twice maxNormalSilence. If that peer is really dead, it
 // soon reaches Config.NodeLimit too, which ends the delay.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
-	odd := min(2*c.maxNormalSilence(), c.cfg.NodeLimit)
+	odd := c.unusualSilence()
 	if silence >= 2*c.cfg.NodeLimit-odd {
 		return false
 	}
@@ -439,7 +453,7 @@ func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) b
 		return true
 	}
 	for _, other := range c.order {
-		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && s >= odd {
+		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && (s >= odd || c.isBeingChecked(other)) {
 			return true
 		}
 	}
@@ -483,6 +497,7 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	}
 	if ps.up && !any {
 		ps.up = false
+		ps.check = lossCheck{isOpen: c.cfg.CheckLoss}
 		out = append(out, &PeerDown{id, why})
 	}
 	if len(ps.links) > 1 {
@@ -491,7 +506,7 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	return out
 }
 
-// Up reports whether a peer is heard on any link.
+// Up reports whether a peer is heard on any link and has not failed a loss check; see [Config.CheckLoss].
 func (c *Core) Up(peer messaging.NodeID) bool {
 	p := c.peers[peer]
 	return p != nil && p.up

@@ -15,6 +15,7 @@ import (
 
 func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	l := link.DefaultConfig(t.Token)
+	l.CheckLoss = true
 	if len(c.Links()) < 2 {
 		l.Interval = link.LoneInterval(t.Token)
 	}

@@ -50,6 +50,7 @@ var simKey = func() auth.Key {
 
 // newLinks creates the state machine of a node's link layer.
 func newLinks(n *node) *tape.Links {
+	n.c.link.CheckLoss = true
 	core, err := link.New(n.c.link)
 	if err != nil {
 		panic(err)
@@ -158,7 +159,9 @@ func (w *sealedWire) receive(l int, packet []byte) {
 			w.act(w.links.Beat(w.n.host.Now(), o.From, l, b))
 		}
 	case auth.Data, auth.Token:
-		w.n.step(&totem.Recv{From: o.From, Packet: o.Plain})
+		if w.links.Up(o.From) {
+			w.n.step(&totem.Recv{From: o.From, Packet: o.Plain})
+		}
 	}
 }
 
