@@ -168,6 +168,8 @@ func outputSaysRunning(output string, code int) bool {
 		return false
 	case strings.Contains(output, "running"), strings.Contains(output, "Running"), wordOK().MatchString(output):
 		return true
+	case code == 0 && wordRunning().MatchString(output):
+		return true
 	}
-	return (strings.Contains(output, "OK") || code == 0 && wordRunning().MatchString(output)) && !outputSaysStopped(output)
+	return strings.Contains(output, "OK") && !outputSaysStopped(output)
 }

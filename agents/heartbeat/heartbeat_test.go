@@ -34,6 +34,7 @@ func TestScriptsFollowHeartbeatConventions(t *testing.T) {
 		{"monitor", "NOT_RUNNING", "0", "a b,,c,status,", agents.NotRunning},
 		{"monitor", "pump RUNNING", "0", "a b,,c,status,", agents.OK},
 		{"monitor", "one stopped, one running", "3", "a b,,c,status,", agents.OK},
+		{"monitor", "proxy STOPPED, database RUNNING", "0", "a b,,c,status,", agents.OK},
 		{"monitor", "no RUNNING_PID file", "0", "a b,,c,status,", agents.NotRunning},
 		{"start", "OK", "1", "a b,,c,status,", agents.OK},
 		{"start", "stopped", "0", "a b,,c,status,a b,,c,start,", agents.OK},
