@@ -37,10 +37,10 @@ func (m *merger) mergeConstraint(now, before, after *etree.Element) {
 }
 
 // canMergeRules reports whether the rules of a constraint can be matched by ID. They can if only one side has changed
-// them, if both sides agree, or if the target document has merely appended to rules that the change keeps.
+// them, if both sides agree, or if the target document has merely appended rules and the change adds none.
 func canMergeRules(now, before, after *etree.Element) bool {
 	was, is, here := before.SelectElements("rule"), after.SelectElements("rule"), now.SelectElements("rule")
 	same := func(a, b []*etree.Element) bool { return slices.EqualFunc(a, b, document.Equal) }
-	isAppended := len(was) > 0 && len(is) == len(was) && len(here) > len(was) && same(was, here[:len(was)])
+	isAppended := len(is) > 0 && len(is) <= len(was) && len(here) > len(was) && same(was, here[:len(was)])
 	return same(was, is) || same(was, here) || same(is, here) || isAppended
 }
