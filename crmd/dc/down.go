@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
-	"github.com/quorate/quorate/crmd/internal/diskkeys"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -23,9 +22,6 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
 	if s.Record(n).AwaitsUnfencing {
 		document.Set(e, nodes.CutOffAttr, "true")
-	}
-	if len(diskkeys.Read(s.NodeState(n.UUID()))) > 0 {
-		document.Set(e, diskkeys.Attr, "")
 	}
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)

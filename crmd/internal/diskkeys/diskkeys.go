@@ -25,7 +25,8 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// Attr is the node_state attribute that stores a [Record]. Unlike a transient attribute, it outlasts the node's loss.
+// Attr is the node_state attribute that stores a [Record]. Unlike a transient attribute, it outlasts the node's loss
+// and fencing, because a key stays on the disk when its machine is switched off.
 const Attr = "disk_keys"
 
 // A Key identifies a node's reservation key. It is the key itself, or says how the agent derives the key.
