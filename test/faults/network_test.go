@@ -282,7 +282,7 @@ func TestRingToleratesShortOutages(t *testing.T) {
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
 		for _, who := range []string{"all", "one"} {
 			t.Run(fmt.Sprint(share, who), func(t *testing.T) {
-				c := newCluster(t, options{nodes: 3})
+				c := newCluster(t, options{nodes: 3, totem: []string{fmt.Sprint("token: ", tokenTimeout.Milliseconds()), "token_coefficient: 0"}})
 				began := time.Now()
 				burst := hub.Faults{Down: time.Duration(share * float64(tokenTimeout)), Up: tokenTimeout}
 				for _, a := range c.nodes {
