@@ -19,6 +19,9 @@ type Beat struct {
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool
+	// Deaf is set if the sender has just declared all of its peers down because of packet loss. Releases up to 70c3bf3
+	// ignore the flag.
+	Deaf bool
 	// Seq is the heartbeat's sequence number on its link. It is 0 for a probe that may exceed the
 	// path MTU, so that losing the probe does not count against the link's quality.
 	Seq uint32
@@ -36,6 +39,7 @@ const (
 	flagWell
 	flagProbe
 	flagGroup
+	flagDeaf
 )
 
 // Append encodes a heartbeat: flags u8 · seq u32 · stamp u32 · echo u32 ·
@@ -54,6 +58,9 @@ func (b Beat) Append(dst []byte) []byte {
 	if b.Group {
 		flags |= flagGroup
 	}
+	if b.Deaf {
+		flags |= flagDeaf
+	}
 	dst = append(dst, flags)
 	dst = binary.LittleEndian.AppendUint32(dst, b.Seq)
 	dst = binary.LittleEndian.AppendUint32(dst, b.Stamp)
@@ -69,7 +76,7 @@ func ParseBeat(src []byte) (b Beat, ok bool) {
 		return Beat{}, false
 	}
 	b.Hears, b.Well, b.Probe = src[0]&flagHears != 0, src[0]&flagWell != 0, src[0]&flagProbe != 0
-	b.Group = src[0]&flagGroup != 0
+	b.Group, b.Deaf = src[0]&flagGroup != 0, src[0]&flagDeaf != 0
 	b.Seq = binary.LittleEndian.Uint32(src[1:])
 	b.Stamp = binary.LittleEndian.Uint32(src[5:])
 	b.Echo = binary.LittleEndian.Uint32(src[9:])

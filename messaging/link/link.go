@@ -199,6 +199,8 @@ type peerState struct {
 	paths [MaxLinks]*path
 	up    bool
 	check lossCheck
+	// isUnproven is set if the peer has been heard during a loss check, and has passed none since.
+	isUnproven bool
 	// route lists the links used for sending, and alive lists the links on which the
 	// peer is heard.
 	route, alive []int
@@ -224,6 +226,9 @@ type Core struct {
 	silent time.Duration
 	// checkLeft is the time until the current loss check ends.
 	checkLeft time.Duration
+	// isRechecking is set if the current loss check repeats one that a peer has failed.
+	isRechecking bool
+	deafUntil    time.Duration // see [Core.isDeaf]
 }
 
 // New creates a link monitor that has no peers yet.
@@ -291,6 +296,10 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	if !ps.up && !ps.check.isOpen {
 		ps.up = true
 		out = append(out, &PeerUp{peer})
+		if c.cfg.CheckLoss {
+			c.beginLossCheck(false)
+			ps.check.wasHeard = true
+		}
 	}
 	c.reroute(ps)
 	return out
@@ -305,7 +314,7 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	p.hearsUs, p.wellUs, p.group.hearsUs = b.Hears, b.Well, b.Group
 	var out []Action
 	if b.Seq != 0 {
-		out = c.recordSample(peer, p, b.Seq)
+		out = c.recordSample(peer, p, b)
 		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}
 	if b.Ack > checkProbeSize {
@@ -329,7 +338,7 @@ func timestamp(now time.Duration) uint32 { return uint32(now / time.Microsecond)
 // newHeartbeat creates a heartbeat. If size is not 0, the heartbeat is a probe of that many bytes,
 // and the peer must reply to it.
 func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
-	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good}
+	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good, Deaf: c.isDeaf()}
 	if size <= max(p.mtu.size, checkProbeSize) { // the loss of a probe above the path MTU says nothing about link quality
 		p.seq++
 		b.Seq = p.seq
@@ -446,6 +455,12 @@ func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval()
 // soon reaches Config.NodeLimit too, which ends the delay.
 func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
 	odd := c.unusualSilence()
+	isInDoubt := func(other messaging.NodeID) bool {
+		return other != id && c.isBeingChecked(other) && c.peerSilence(other) < c.cfg.NodeLimit
+	}
+	if slices.ContainsFunc(c.order, isInDoubt) {
+		return true // This delay ends with the check.
+	}
 	if silence >= 2*c.cfg.NodeLimit-odd {
 		return false
 	}
@@ -453,7 +468,7 @@ func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) b
 		return true
 	}
 	for _, other := range c.order {
-		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && (s >= odd || c.isBeingChecked(other)) {
+		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && s >= odd {
 			return true
 		}
 	}
@@ -497,7 +512,7 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	}
 	if ps.up && !any {
 		ps.up = false
-		ps.check = lossCheck{isOpen: c.cfg.CheckLoss}
+		ps.check = lossCheck{isOpen: ps.isUnproven}
 		out = append(out, &PeerDown{id, why})
 	}
 	if len(ps.links) > 1 {

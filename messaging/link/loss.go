@@ -17,9 +17,11 @@ import (
 // accuses whichever healthy peer happens to be silent first. This file turns heavy loss into a complete failure, which
 // the ring handles well.
 //
-// When any peer seems to lose packets, a loss check begins for all peers. The node probes those that it hears, and
-// counts the gaps in the sequence numbers of their heartbeats. A peer that is only slow leaves no gaps. A peer that was
-// declared down has to pass such a check before it counts as up again.
+// When a peer comes up or seems to lose packets, a check begins for all peers. The node probes those that it hears, and
+// counts the gaps in the sequence numbers of their heartbeats. A peer that is only slow leaves no gaps.
+//
+// A peer that has failed a check, or that was heard in one and fell silent again, stays down until it passes. Any other
+// peer is up as soon as it is heard, because a delay would disturb the merging of rings after an outage.
 
 const (
 	// probesPerTick is the number of probes that a link gets in each tick of a check.
@@ -31,8 +33,10 @@ const (
 	enoughBeats       = 32
 	stayLossPercent   = 40
 	returnLossPercent = 50
-	// A link fails if it has lost heavyLossPercent of its heartbeats when the check ends.
-	heavyLossPercent = 65
+	// A link fails if it has lost heavyLossPercent of its heartbeats when the check ends. If no peer has passed, the
+	// limit is extremeLossPercent. The whole network may then be congested, and leaving the ring would not help.
+	heavyLossPercent   = 65
+	extremeLossPercent = 85
 	// maxSample limits the size of a sample, so that old losses lose their weight.
 	maxSample = 512
 	// checkProbeSize is the nominal size of a probe. It is too small to need padding or to affect the path MTU.
@@ -98,10 +102,21 @@ func (c *Core) isBeingChecked(id messaging.NodeID) bool {
 	return c.peers[id].up && c.peers[id].check.isOpen
 }
 
-func (ps *peerState) beginCheck() {
-	ps.check = lossCheck{isOpen: true}
-	for _, l := range ps.links {
-		ps.paths[l].sample = lossSample{last: ps.paths[l].in.last}
+func (c *Core) hasPassed(id messaging.NodeID) bool { return c.Up(id) && !c.isBeingChecked(id) }
+
+// beginLossCheck begins a check of all peers that are up.
+func (c *Core) beginLossCheck(isRecheck bool) {
+	c.isRechecking, c.checkLeft = isRecheck, c.cfg.NodeLimit+c.maxNormalSilence()
+	if isRecheck {
+		c.checkLeft = 2 * c.unusualSilence()
+	}
+	for _, id := range c.order {
+		if ps := c.peers[id]; ps.up {
+			ps.check = lossCheck{isOpen: true}
+			for _, l := range ps.links {
+				ps.paths[l].sample = lossSample{last: ps.paths[l].in.last}
+			}
+		}
 	}
 }
 
@@ -113,16 +128,12 @@ func (c *Core) tickLossCheck(step time.Duration, out []Action) []Action {
 			out = c.endLossCheck(out)
 		}
 	} else if c.cfg.CheckLoss && slices.ContainsFunc(c.order, c.needsCheck) {
-		c.checkLeft = c.cfg.NodeLimit + c.maxNormalSilence()
-		for _, id := range c.order {
-			if c.peers[id].up {
-				c.peers[id].beginCheck()
-			}
-		}
+		c.beginLossCheck(false)
 	}
 	for _, id := range c.order {
 		if ps := c.peers[id]; ps.check.isOpen && ps.check.wasHeard {
 			ps.check.probed += step
+			ps.isUnproven = true
 			out = c.sendCheckProbes(id, probesPerTick, out)
 		}
 	}
@@ -141,15 +152,18 @@ func (c *Core) sendCheckProbes(id messaging.NodeID, count int, out []Action) []A
 }
 
 // recordSample counts a heartbeat for the peer's check. If the peer passes, it is up.
-func (c *Core) recordSample(id messaging.NodeID, p *path, seq uint32) []Action {
+func (c *Core) recordSample(id messaging.NodeID, p *path, b Beat) []Action {
+	if b.Deaf && c.cfg.CheckLoss {
+		return c.onDeafPeer(id)
+	}
 	ps := c.peers[id]
 	if !ps.check.isOpen {
 		return nil
 	}
-	if p.sample.record(seq); !p.sample.passes(ps.up) {
+	if p.sample.record(b.Seq); !p.sample.passes(ps.up) {
 		return nil
 	}
-	ps.check = lossCheck{}
+	ps.check, ps.isUnproven = lossCheck{}, false
 	if ps.up {
 		return nil
 	}
@@ -167,29 +181,74 @@ func (ps *peerState) bestSample() (best lossSample) {
 	return best
 }
 
-// hasFailedCheck reports whether a peer that has not passed its check is silent or loses too many packets.
-func (c *Core) hasFailedCheck(id messaging.NodeID) bool {
-	ps := c.peers[id]
-	s := ps.bestSample()
-	isLossy := ps.check.probed >= c.unusualSilence() && s.lost >= cleanRun && s.hasLost(heavyLossPercent)
-	return c.isBeingChecked(id) && (isLossy || c.peerSilence(id) >= c.cfg.NodeLimit)
+// findFailures reports whether any peer that has not passed the check is silent, and whether any loses too many packets.
+func (c *Core) findFailures() (isSilent, isLossy bool) {
+	limit := extremeLossPercent
+	if slices.ContainsFunc(c.order, c.hasPassed) {
+		limit = heavyLossPercent
+	}
+	for _, id := range c.order {
+		if ps := c.peers[id]; c.isBeingChecked(id) {
+			s := ps.bestSample()
+			isSilent = isSilent || c.peerSilence(id) >= c.cfg.NodeLimit
+			isLossy = isLossy || ps.check.probed >= c.unusualSilence() && s.lost >= cleanRun && s.hasLost(limit)
+		}
+	}
+	return isSilent, isLossy
 }
 
-// endLossCheck declares the peers down that have failed. If there are any, the peers that lose half of their packets
-// are down too. The fault is then probably on this node, and chance must not decide which peer it accuses. Silent peers
-// are left to [Core.checkTimeouts].
+// endLossCheck acts on the result of a check.
 func (c *Core) endLossCheck(out []Action) []Action {
-	hasFailure := slices.ContainsFunc(c.order, c.hasFailedCheck)
+	switch isSilent, isLossy := c.findFailures(); {
+	case isLossy && !isSilent && !c.isRechecking && slices.ContainsFunc(c.order, c.hasPassed):
+		// The loss may be over, or may have spread to the peers that passed earlier.
+		c.beginLossCheck(true)
+		return out
+	case isLossy || isSilent:
+		out = c.dropLossyPeers(out)
+	}
 	for _, id := range c.order {
-		ps := c.peers[id]
-		switch s := ps.bestSample(); {
-		case !c.isBeingChecked(id):
-		case hasFailure && s.hasLost(returnLossPercent) && c.peerSilence(id) < c.cfg.NodeLimit:
-			ps.up = false
-			out = append(out, &PeerDown{id, fmt.Sprintf("heavy packet loss: %d heartbeats arrived and %d did not", s.received, s.lost)})
-		default:
-			ps.check = lossCheck{}
+		if c.Up(id) {
+			c.peers[id].check = lossCheck{}
 		}
 	}
 	return out
+}
+
+// dropLossyPeers declares all peers down that have lost half of their packets. If there are several, the fault is
+// probably on this node, and chance must not decide which of them it accuses. If they are all silent, they are left to
+// [Core.checkTimeouts].
+func (c *Core) dropLossyPeers(out []Action) []Action {
+	isHeard := func(id messaging.NodeID) bool { return c.peerSilence(id) < c.cfg.NodeLimit }
+	lossy := slices.DeleteFunc(slices.Clone(c.order), func(id messaging.NodeID) bool {
+		s := c.peers[id].bestSample()
+		return !c.isBeingChecked(id) || isHeard(id) && !s.hasLost(returnLossPercent)
+	})
+	if !slices.ContainsFunc(lossy, isHeard) {
+		return out
+	}
+	for _, id := range lossy {
+		s := c.peers[id].bestSample()
+		c.peers[id].up = false
+		out = append(out, &PeerDown{id, fmt.Sprintf("losing packets: %d heartbeats arrived and %d did not", s.received, s.lost)})
+	}
+	c.deafUntil = c.now + c.unusualSilence()
+	return out
+}
+
+// isDeaf returns the value for [Beat.Deaf]. The flag is set only briefly, so that two nodes cannot keep each other down.
+func (c *Core) isDeaf() bool { return c.now < c.deafUntil && !slices.ContainsFunc(c.order, c.Up) }
+
+// onDeafPeer declares a peer down that has left the ring but is still heard. The ring would otherwise wait for its token
+// and consensus timeouts, which together with the peer's check can outlast the watchdog lease.
+func (c *Core) onDeafPeer(id messaging.NodeID) []Action {
+	ps := c.peers[id]
+	if !ps.up {
+		return nil
+	}
+	ps.up, ps.check = false, lossCheck{isOpen: true, wasHeard: true}
+	for _, l := range ps.links {
+		ps.paths[l].sample = lossSample{}
+	}
+	return []Action{&PeerDown{id, "receiving too few packets, according to its heartbeats"}}
 }

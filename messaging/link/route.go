@@ -71,13 +71,13 @@ type quality struct {
 func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
-	case q.known == 0 || step >= qualityBeats:
+	case q.known == 0 || step >= qualityBeats || step <= -qualityBeats: // A restarted peer counts from 1 again.
 		*q = quality{last: seq, seen: 1, known: 1}
 	case step > 0:
 		q.last = seq
 		q.seen = q.seen<<step | 1
 		q.known = min(q.known+int(step), qualityBeats)
-	case step > -qualityBeats:
+	default:
 		q.seen |= 1 << -step
 	}
 	lost := q.known - bits.OnesCount32(q.seen)

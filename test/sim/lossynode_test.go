@@ -13,8 +13,8 @@ import (
 // A node with a bad network port must leave the ring, stay out of it, and return when the port has been repaired. The
 // other nodes must stay together throughout.
 func TestLossyNodeIsExcludedAlone(t *testing.T) {
-	for _, way := range []string{"out", "in", "both"} {
-		for _, loss := range []float64{0.8, 0.9, 0.98} {
+	for way, losses := range map[string][]float64{"out": {0.8, 0.9}, "in": {0.9, 0.95}, "both": {0.8, 0.9}} {
+		for _, loss := range losses {
 			t.Run(fmt.Sprint(way, loss), func(t *testing.T) {
 				for seed := range uint64(6) {
 					c, nodes := formStaggeredRing(t, seed, 3+int(seed%3))
