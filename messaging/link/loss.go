@@ -181,30 +181,42 @@ func (ps *peerState) bestSample() (best lossSample) {
 	return best
 }
 
-// findFailures reports whether any peer that has not passed the check is silent, and whether any loses too many packets.
-func (c *Core) findFailures() (isSilent, isLossy bool) {
-	limit := extremeLossPercent
-	if slices.ContainsFunc(c.order, c.hasPassed) {
-		limit = heavyLossPercent
-	}
-	for _, id := range c.order {
-		if ps := c.peers[id]; c.isBeingChecked(id) {
-			s := ps.bestSample()
-			isSilent = isSilent || c.peerSilence(id) >= c.cfg.NodeLimit
-			isLossy = isLossy || ps.check.probed >= c.unusualSilence() && s.lost >= cleanRun && s.hasLost(limit)
-		}
-	}
-	return isSilent, isLossy
+// hasLossyPeer reports whether a peer that has not passed the check has lost the given share of a sufficient sample.
+func (c *Core) hasLossyPeer(percent int) bool {
+	return slices.ContainsFunc(c.order, func(id messaging.NodeID) bool {
+		s := c.peers[id].bestSample()
+		return c.isBeingChecked(id) && c.peers[id].check.probed >= c.unusualSilence() && s.lost >= cleanRun && s.hasLost(percent)
+	})
+}
+
+func (c *Core) isSilent(id messaging.NodeID) bool {
+	return c.Up(id) && c.peerSilence(id) >= c.cfg.NodeLimit
+}
+
+// isBarelyHeard reports whether a peer that is not silent has delivered few or no heartbeats in the current check.
+func (c *Core) isBarelyHeard(id messaging.NodeID) bool {
+	s := c.peers[id].bestSample()
+	return c.isBeingChecked(id) && !c.isSilent(id) && s.hasLost(heavyLossPercent)
 }
 
 // endLossCheck acts on the result of a check.
 func (c *Core) endLossCheck(out []Action) []Action {
-	switch isSilent, isLossy := c.findFailures(); {
-	case isLossy && !isSilent && !c.isRechecking && slices.ContainsFunc(c.order, c.hasPassed):
-		// The loss may be over, or may have spread to the peers that passed earlier.
+	hasGoodPeer, limit := slices.ContainsFunc(c.order, c.hasPassed), extremeLossPercent
+	if hasGoodPeer {
+		limit = heavyLossPercent
+	}
+	switch {
+	case slices.ContainsFunc(c.order, c.isSilent):
+		if slices.ContainsFunc(c.order, c.isBarelyHeard) {
+			out = c.dropLossyPeers(out) // The silence may be due to loss too.
+		}
+	case !c.hasLossyPeer(limit):
+	case !c.isRechecking && (hasGoodPeer || len(c.order)-len(c.Down()) == 1):
+		// The loss may be over, or may have spread to the peers that passed earlier. A node that barely hears any of
+		// several peers does not check again, because it is stalling their ring.
 		c.beginLossCheck(true)
 		return out
-	case isLossy || isSilent:
+	default:
 		out = c.dropLossyPeers(out)
 	}
 	for _, id := range c.order {
@@ -216,19 +228,13 @@ func (c *Core) endLossCheck(out []Action) []Action {
 }
 
 // dropLossyPeers declares all peers down that have lost half of their packets. If there are several, the fault is
-// probably on this node, and chance must not decide which of them it accuses. If they are all silent, they are left to
-// [Core.checkTimeouts].
+// probably on this node, and chance must not decide which of them it accuses.
 func (c *Core) dropLossyPeers(out []Action) []Action {
-	isHeard := func(id messaging.NodeID) bool { return c.peerSilence(id) < c.cfg.NodeLimit }
-	lossy := slices.DeleteFunc(slices.Clone(c.order), func(id messaging.NodeID) bool {
+	for _, id := range c.order {
 		s := c.peers[id].bestSample()
-		return !c.isBeingChecked(id) || isHeard(id) && !s.hasLost(returnLossPercent)
-	})
-	if !slices.ContainsFunc(lossy, isHeard) {
-		return out
-	}
-	for _, id := range lossy {
-		s := c.peers[id].bestSample()
+		if !c.isBeingChecked(id) || !c.isSilent(id) && !s.hasLost(returnLossPercent) {
+			continue
+		}
 		c.peers[id].up = false
 		out = append(out, &PeerDown{id, fmt.Sprintf("losing packets: %d heartbeats arrived and %d did not", s.received, s.lost)})
 	}

@@ -128,7 +128,8 @@ type cluster struct {
 	record, grouped, sealed bool
 	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
-	options                 *options    // quorum options; used only if process groups are enabled
+	skipsLossCheck          bool
+	options                 *options // quorum options; used only if process groups are enabled
 	quorumCheck             *quorumChecker
 	arbiter                 *arbiter // nil if the cluster has no quorum device
 	digests                 bool     // keep the digest of each step

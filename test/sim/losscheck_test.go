@@ -21,6 +21,9 @@ func separatesWithin(c *cluster, period time.Duration, nodes []*node) bool {
 
 // checkSeeds runs a scenario on three nodes, with and without a condition. The scenario returns true if it fails.
 func checkSeeds(t *testing.T, condition string, seeds uint64, fails func(c *cluster, nodes []*node, applies bool) bool) {
+	if testing.Short() {
+		seeds /= 10
+	}
 	for _, applies := range []bool{false, true} {
 		t.Run(fmt.Sprint(condition, "=", applies), func(t *testing.T) {
 			var failed []uint64

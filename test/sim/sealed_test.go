@@ -50,7 +50,7 @@ var simKey = func() auth.Key {
 
 // newLinks creates the state machine of a node's link layer.
 func newLinks(n *node) *tape.Links {
-	n.c.link.CheckLoss = true
+	n.c.link.CheckLoss = !n.c.skipsLossCheck
 	core, err := link.New(n.c.link)
 	if err != nil {
 		panic(err)
