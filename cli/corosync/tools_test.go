@@ -73,7 +73,7 @@ func serveTuned(t *testing.T, transport string, tune func(*engine.Config)) (*con
 // volatileOutput lists the parts of the output that differ between runs, and their replacements.
 var volatileOutput = []struct{ re, with string }{
 	{`Date: .*`, "Date:             NOW"},
-	{`(ping_packets|ping_bytes|crypt_byte_overhead|time_since_token_last_received) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},
+	{`(p[io]ng_packets|p[io]ng_bytes|crypt_byte_overhead|time_since_token_last_received) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},
 	{`(crypt_time_[a-z]+) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},
 	{`(packets|bytes) \(u64\) = [1-9][0-9]*`, "$1 (u64) = SOME"},
 	{`Ring ID:          1\.[0-9a-f]+`, "Ring ID:          1.SEQ"},
