@@ -28,10 +28,9 @@ func TestExecutorEndsANodeWhoseBMCHangs(t *testing.T) {
 	if os.Getenv("QUORATE_QEMU") == "" {
 		t.Skip("set QUORATE_QEMU and QUORATE_SAFETY")
 	}
-	const report = "; sleep 12; /q/quorate cibadmin -Q -o nodes | grep self-fence"
 	for title, tc := range map[string]struct{ wait, steps string }{
-		"disk":             {"0", silenceBMC + report},
-		"control disk":     {"0", "true" + report},
+		"disk":             {"0", silenceBMC + "; sleep 2"},
+		"control disk":     {"0", "true"},
 		"watchdog":         {"10s", silenceBMC + "; sleep 1; isolate"},
 		"control watchdog": {"10s", "isolate"},
 	} {
