@@ -196,3 +196,20 @@ location l2 p other 100
 		w.checkAbsent(t, "p_start_0@other")
 	}
 }
+
+func TestNewRemoteNodeHasBuiltInAttributes(t *testing.T) {
+	for name, value := range map[string]string{"#cluster-name": "east", "#site-name": "east", "#is_dc": "false"} {
+		t.Run(name, func(t *testing.T) {
+			w := scheduleOnTwoNodes(t, "", `option cluster-name=east
+primitive far ocf:pacemaker:remote
+primitive free
+primitive banned
+location l1 free far 100
+location l2 banned far 100
+xml constraints <rsc_location id="l" rsc="banned"><rule id="r" score="-INFINITY">`+
+				`<expression id="e" attribute="`+name+`" operation="eq" value="`+value+`"/></rule></rsc_location>`)
+			w.checkOrder(t, "free_monitor_0@far", "free_start_0@far")
+			w.checkAbsent(t, "banned_start_0@far")
+		})
+	}
+}

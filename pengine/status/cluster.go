@@ -175,6 +175,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 	if !set.LocationOnly {
 		c.extendHolderMaintenance()
 		c.unpackStatus()
+		c.completeNodeAttrs()
 	}
 	for _, r := range c.Resources {
 		c.countInstances(r)

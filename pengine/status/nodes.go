@@ -73,6 +73,16 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	}
 }
 
+// completeNodeAttrs gives the built-in attributes to the remote and guest nodes that have no entry in the CIB yet.
+// Otherwise, the first plan would ignore rules such as a ban from a whole site.
+func (c *Cluster) completeNodeAttrs() {
+	for _, n := range c.Nodes {
+		if _, isUnpacked := n.Attrs["#is_dc"]; !isUnpacked {
+			c.unpackNodeAttrs(nil, n, false)
+		}
+	}
+}
+
 // unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section or still in use.
 // It also adds a connection resource for each guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
