@@ -113,7 +113,7 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 		}
 	}
 	if old == nil && len(ids) > 0 {
-		c.transferConstraints(ids, o.ID)
+		c.transferConstraints(ids, e)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/rule"
 	"github.com/quorate/quorate/cli/crm/grammar"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -31,18 +32,29 @@ var resourceAttributes = []struct {
 
 // transferConstraints moves the constraints of the listed resources to another resource, such as their new group.
 // Only a constraint that names exactly one listed resource is moved. An order or colocation purely among the listed
-// resources is deleted. All other constraints are left unchanged.
-func (c *Config) transferConstraints(from []string, to string) {
+// resources is deleted if the group replaces it. All other constraints are left unchanged.
+func (c *Config) transferConstraints(from []string, to *etree.Element) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		named := slices.Compact(slices.Sorted(slices.Values(grammar.Mentions(grammar.ObjectOf(con, "")))))
 		listed := slices.DeleteFunc(slices.Clone(named), func(id string) bool { return !slices.Contains(from, id) })
 		switch {
 		case len(listed) == 1:
-			renameReferences(con, listed[0], to)
-		case len(listed) > 1 && len(listed) == len(named) && resourcesNeeded(con) > 1:
+			renameReferences(con, listed[0], document.ID(to))
+		case len(listed) > 1 && len(listed) == len(named) && c.groupReplaces(to, con):
 			c.dropDangling(con)
 		}
 	}
+}
+
+// groupReplaces reports whether a group takes the place of a constraint among its members. It does so for orders and
+// colocations, unless a meta-attribute turns that off.
+func (c *Config) groupReplaces(group, con *etree.Element) bool {
+	option, ok := map[string]string{"rsc_order": "ordered", "rsc_colocation": "collocated"}[con.Tag]
+	if !ok {
+		return false
+	}
+	_, pair := rule.PrecedenceOf(c.root, group, "meta_attributes").Source(option)
+	return pair == nil || value.True(document.Get(pair, "value"))
 }
 
 // mergeMembersInSets rewrites constraints to name a group instead of its members. A constraint is rewritten only if
