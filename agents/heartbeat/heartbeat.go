@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/agents/lsb"
+	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/internal/lazy"
 )
 
@@ -27,6 +28,8 @@ type Config struct {
 	Dir  string
 	Env  []string
 	Exec exec.Runner
+	// Secrets is the directory of the resources' secret parameters. If it is empty, the system default is used.
+	Secrets string
 }
 
 // A Class runs Heartbeat scripts. It is safe for concurrent use.
@@ -69,7 +72,11 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if err != nil {
 		return exec.Missing(filepath.Join(c.cfg.Dir, req.Type), err)
 	}
-	s := script{cfg: c.cfg, path: path, req: req, remaining: req.Timeout}
+	params, refused := secret.ForAction(c.cfg.Secrets, req.Instance, req.Action, req.Params)
+	if refused != nil {
+		return *refused
+	}
+	s := script{cfg: c.cfg, path: path, req: req, params: params, remaining: req.Timeout}
 	switch req.Action {
 	case "monitor", "status":
 		return s.call(ctx, "status")
@@ -94,23 +101,26 @@ type script struct {
 	cfg       Config
 	path      string
 	req       agents.Request
+	params    map[string]string // the request's parameters, with the secrets resolved
 	remaining time.Duration
 	lastCode  int // the script's own exit code in the last call
 }
 
 func (s *script) call(ctx context.Context, action string) agents.Result {
 	o := s.cfg.Exec.Run(ctx, exec.Command{
-		Path: s.path, Args: append(positionalArgs(s.req.Params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
+		Path: s.path, Args: append(positionalArgs(s.params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
 		Timeout: s.remaining, Started: s.req.Started, Subreaper: s.req.Subreaper,
 	})
 	if s.remaining > 0 {
 		s.remaining = max(s.remaining-o.Ended.Sub(o.Started), time.Millisecond)
 	}
+	output, secrets := string(o.Stdout), secret.Among(s.req.Params, s.params)
+	o.Stdout, o.Stderr = secrets.Blank(o.Stdout), secrets.Blank(o.Stderr)
 	return o.Result("Resource agent", s.path, s.req.Timeout, func(code int) agents.ExitCode {
 		s.lastCode = code
 		switch {
 		case action == "status":
-			return statusOf(string(o.Stdout), code)
+			return statusOf(output, code)
 		case code == 0:
 			return agents.OK
 		}

@@ -6,12 +6,14 @@ package heartbeat
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
 	"github.com/quorate/quorate/agents/metadata"
+	"github.com/quorate/quorate/agents/secret"
 	"github.com/quorate/quorate/internal/clock"
 )
 
@@ -67,5 +69,25 @@ func TestScriptsFollowHeartbeatConventions(t *testing.T) {
 	}
 	if a, err := metadata.Parse([]byte(described)); err != nil || len(a.Parameters) != MaxArguments {
 		t.Errorf("metadata: %v\n%s", err, described)
+	}
+}
+
+func TestSecretArgumentIsResolvedAndHidden(t *testing.T) {
+	dir, secrets := t.TempDir(), t.TempDir()
+	const text = "#!/bin/sh\n[ \"$1\" = swordfish ] && echo \"running with $1\"\n"
+	if err := os.WriteFile(filepath.Join(dir, "pump"), []byte(text), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	class := New(Config{Dir: dir, Secrets: secrets, Exec: exec.Runner{Clock: clock.Boottime()}})
+	req := agents.Request{Instance: "p", Action: "monitor", Params: map[string]string{"1": "lrm://"}}
+	req.Type = "pump"
+	if r := class.Run(t.Context(), req); r.Status == agents.StatusDone {
+		t.Errorf("the script ran without its secret: %+v", r)
+	}
+	if err := secret.Folder(secrets).Set(secret.Key{Resource: "p", Param: "1"}, "swordfish"); err != nil {
+		t.Fatal(err)
+	}
+	if r := class.Run(t.Context(), req); r.Exit != agents.OK || strings.Contains(string(r.Stdout), "swordfish") {
+		t.Errorf("got %+v, want success without the secret in the output", r)
 	}
 }

@@ -58,7 +58,8 @@ func New(cfg Config) *Table {
 		Row{"service", scriptClass{service.New(scripts, units).WithState(filepath.Join(paths.RunDir(), "lrmd", "service")), initScripts}},
 		Row{"systemd", units},
 		Row{"heartbeat", scriptClass{
-			heartbeat.New(heartbeat.Config{Dir: heartbeatDir, Env: base, Exec: run}), newAgentFiles(cfg.Clock, heartbeatDir),
+			heartbeat.New(heartbeat.Config{Dir: heartbeatDir, Env: base, Secrets: secrets(paths), Exec: run}),
+			newAgentFiles(cfg.Clock, heartbeatDir),
 		}},
 		Row{"stonith", Fence(cfg)},
 	)
