@@ -133,6 +133,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil)
 		}
 	}
+	l.history.DropClearedFailures(l.NodeState(l.uuid)) // the CIB's only later record may be a pending one
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)

@@ -36,15 +36,22 @@ func (s Saved) instances() lrmd.Instances {
 // known to have been active on this node, checkProbe turns these results into a failure. The scheduler then
 // stops the resource before it starts another copy.
 //
-// After a probe or stop has failed once, later probe results are left unchanged. If the resource's software
-// has really been removed, an administrator can therefore clear the failure with a cleanup.
+// After a failed probe or stop has been cleaned up, the result is left unchanged. An administrator can therefore clear
+// the failure if the resource's software has really been removed.
 func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 	i := c.instances.For(res.Op)
-	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !i.Failed {
+	if res.Op.Action == "monitor" && isUnchecked(res) && i.Known() && !c.isFailureCleanedUp(res.Op.Resource) {
 		res.ExitReason = uncheckedReason + cmp.Or(res.ExitReason, res.ExitCode.Word())
 		res.ExitCode, res.Status = outcome.GenericError, lrmd.StatusDone
 	}
 	return res
+}
+
+// isFailureCleanedUp reports whether a probe or stop of a resource has failed, and its history has been erased since.
+// The scheduler also repeats a probe whose failure has expired, but no administrator vouches for that one.
+func (c *Core) isFailureCleanedUp(resource string) bool {
+	_, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
+	return c.instances[resource].Failed && !hasProbe
 }
 
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.
@@ -101,7 +108,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 //
 // The first probe uses the new parameters, and the second uses the old ones. Normally the second result is reported,
 // so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
-// found the resource stopped, or if it failed after an earlier probe or stop had already failed. Repeated failures
+// found the resource stopped, or if it failed after the cleanup of a failed probe or stop. Repeated failures
 // suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
 // running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole].
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
@@ -113,7 +120,7 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 		return *e.firstProbe
 	case findsUnpromoted(e.op, *e.firstProbe):
 		return c.chooseRole(*e.firstProbe, res)
-	case c.instances[e.op.Resource].Failed && !res.ShowsActive():
+	case c.isFailureCleanedUp(e.op.Resource) && !res.ShowsActive():
 		return *e.firstProbe
 	}
 	res.Op.Timeout = e.op.Timeout

@@ -73,6 +73,9 @@ func TestProbeFailsIfAgentCannotCheckActiveResource(t *testing.T) {
 		probe("before the start", exit)
 		runToEnd(t, c, operation("start", ""), 0)
 		probe("after the start", 1)
+		if got := runToEnd(t, c, operation("monitor", ""), exit); got != 1 {
+			t.Errorf("without a cleanup: exit code %d is reported as %d, want 1", exit, got)
+		}
 		probe("after a cleanup of that failure", exit)
 	}
 }

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -24,8 +25,8 @@ func (h *entry) checkExpiry() bool {
 	expired, clear := false, ""
 	var unexpired Score
 	if limit := h.failureTimeout(); limit > 0 {
-		if ran, ok := unixAttr(h.xml, "last-rc-change"); ok {
-			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing() && !h.isStillFailing()
+		if ran, ok := h.resultTime(); ok {
+			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing() && !h.isStillFailing() && !h.demandsFencing()
 			var last time.Time
 			unexpired, last = c.FailCount(h.n, r, FailEffective, h.xml)
 			due := last.Add(limit + time.Second)
@@ -72,6 +73,29 @@ func (h *entry) checkExpiry() bool {
 		}
 	}
 	return expired
+}
+
+// resultTime returns the time from which an entry's failure timeout counts. The record of a one-shot operation has the
+// time at which the operation began, so a slow failure would have expired on arrival. For compatibility, that time is
+// still used for a CIB that comes from Pacemaker.
+func (h *entry) resultTime() (time.Time, bool) {
+	at, ok := unixAttr(h.xml, "last-rc-change")
+	if h.intervalMS == 0 && h.c.IsRunByQuorate() {
+		at = at.Add((time.Duration(uintAttr(h.xml, "exec-time")) * time.Millisecond).Truncate(time.Second))
+	}
+	return at, ok
+}
+
+// demandsFencing reports whether the entry is an unrecovered failure of a one-shot operation whose policy is to fence
+// the node. Such a failure must not expire while the fencing is delayed or failing, because a repeated stop may miss
+// what the failed operation has left. For compatibility, the result is always false for a CIB that comes from Pacemaker.
+func (h *entry) demandsFencing() bool {
+	hasFailed := h.status != ExecDone || h.exit != h.target
+	if !hasFailed || h.intervalMS > 0 || isProbeEntry(h.xml) || !h.c.IsRunByQuorate() || h.isSuperseded() || h.isStopOfNeverActive() {
+		return false
+	}
+	strategy, _ := h.failurePolicy()
+	return strategy == OnFailFence
 }
 
 // waitsForFencing reports whether this failure of a remote connection must not expire yet, because the remote node
@@ -169,8 +193,14 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 	if !h.c.IsRunByQuorate() {
 		return
 	}
-	if h.r.Role == RoleUnknown && (isProbeEntry(h.xml) || h.isStopOfNeverActive()) {
+	if h.r.Role == RoleUnknown && h.isStopOfNeverActive() {
 		return // the resource will be probed again
+	}
+	if h.r.Role == RoleUnknown && isProbeEntry(h.xml) && h.canProbeAgain() {
+		if !h.isSuperseded() && !slices.Contains(h.n.Unprobed, h.historyID()) {
+			h.n.Unprobed = append(h.n.Unprobed, h.historyID()) // Probe it even if probes are turned off.
+		}
+		return
 	}
 	strategy, _ := h.failurePolicy()
 	switch {
@@ -184,6 +214,12 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 	case h.task == "migrate_to" || h.task == "migrate_from":
 		h.applyFailedState(OnFailRestart) // the other node may not have been recovered yet
 	}
+}
+
+// canProbeAgain reports whether another probe can find out what a failed one could not.
+func (h *entry) canProbeAgain() bool {
+	isLaunched := h.r.Launcher != nil && !h.r.Is(IsConnection)
+	return h.n.Online && !h.n.Unclean && !h.n.NoProbes && !h.r.Is(Removed) && !isLaunched
 }
 
 // isSuperseded reports whether the resource's history on the node has a newer entry for a

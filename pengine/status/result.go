@@ -157,6 +157,11 @@ func (h *entry) failurePolicy() (OnFail, Role) {
 			"(check that the software it needs is installed)", h.r.ID, h.n.Name)
 		f = OnFailBlock
 	}
+	if f == OnFailIgnore && isProbeEntry(h.xml) && h.target == ExitNotRunning && h.c.IsRunByQuorate() {
+		h.c.warnf("on-fail=ignore has no effect on the failed probe of %s on %s, because the resource may be running there",
+			h.r.ID, h.n.Name)
+		f = OnFailRestart
+	}
 	return f, h.r.RoleAfterFailure(h.task, f)
 }
 

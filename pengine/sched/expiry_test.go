@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import (
+	"fmt"
+	"testing"
+)
+
+// expiring returns a resource that prefers n2, and whose failures expire after a minute.
+func expiring(options string) string {
+	return "primitive p meta.failure-timeout=60s " + options + "\nlocation l p n2 100\nran n2 p monitor rc=7\n"
+}
+
+// failedAt returns the history entry of an operation that began on n1 the given number of seconds ago, and failed.
+func failedAt(operation string, age int64) string {
+	return fmt.Sprintf("ran n1 p %s rc=1 last-rc-change=%d", operation, testTime.Unix()-age)
+}
+
+func TestExpiredProbeFailureDoesNotMeanStopped(t *testing.T) {
+	for _, setting := range []string{
+		"", "option enable-startup-probes=false", "location never p n1 0 resource-discovery=never",
+	} {
+		w := scheduleOnTwoNodes(t, "", expiring("")+failedAt("monitor", 100)+"\n"+setting)
+		w.checkOrder(t, "p_monitor_0@n1", "p_start_0@n2")
+	}
+	w := scheduleOnTwoNodes(t, "offline", expiring("")+failedAt("monitor", 100))
+	w.checkOrder(t, "stonith-n1-reboot@n1", "p_start_0@n2")
+}
+
+func TestFailedProbeIsNotIgnored(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", expiring("op.monitor=0,on-fail=ignore")+failedAt("monitor", 1))
+	w.checkOrder(t, "p_stop_0@n1", "p_start_0@n2")
+}
+
+func TestFailureDoesNotExpireBeforeItsFencing(t *testing.T) {
+	for _, failure := range []string{failedAt("stop", 100), failedAt("start", 100)} {
+		scheduleOnTwoNodes(t, "", expiring("op.start=0,on-fail=fence")+failure).checkOrder(t, "stonith-n1-reboot@n1", "p_start_0@n2")
+	}
+}
+
+func TestFailureTimeoutBeginsWhenTheOperationEnds(t *testing.T) {
+	config := expiring("op.start=0,on-fail=block") + failedAt("start", 100)
+	scheduleOnTwoNodes(t, "", config+" exec-time=90000").checkAbsent(t, "p_st")
+	scheduleOnTwoNodes(t, "", config+" exec-time=30000").checkOrder(t, "p_stop_0@n1", "p_start_0@n2")
+}
