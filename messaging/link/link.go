@@ -37,6 +37,9 @@ type Config struct {
 	// CheckLoss makes a peer count as down while it loses most of its packets. The caller must then pass all heartbeats
 	// to [Core.Beat], and discard the other packets of a peer that is not [Core.Up].
 	CheckLoss bool
+	// MaxDelay makes a peer count as down if its round trips on all links take this long for a period of NodeLimit.
+	// It has no effect if it is zero or CheckLoss is not set.
+	MaxDelay time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
 	// with the highest Priority is preferred among equally good links.
@@ -70,6 +73,9 @@ const (
 	// of the token timeout.
 	linkLimitPercent = 60
 	nodeLimitPercent = 90
+	// maxDelayPercent is the default Config.MaxDelay in percent of the token timeout. The rest of that timeout is left
+	// for the other members.
+	maxDelayPercent = 80
 	// intervalPercent is the default Interval in percent of the token timeout. The result
 	// is clamped between minInterval and DefaultInterval.
 	intervalPercent = 12
@@ -93,6 +99,7 @@ func DefaultConfig(token time.Duration) Config {
 	c := Config{Interval: min(DefaultInterval, max(token*intervalPercent/100, minInterval)), Refusals: DefaultRefusals}
 	c.Limit = max(token*linkLimitPercent/100, MinIntervals*c.Interval)
 	c.NodeLimit = NodeLimit(token, c)
+	c.MaxDelay = token * maxDelayPercent / 100
 	c.RefusedSilence = RestartGrace
 	c.ProbeEvery = DefaultProbeEvery
 	for l := range c.Priority {
@@ -191,6 +198,7 @@ type path struct {
 	sample   lossSample
 	mtu      pmtu
 	latency  Latency
+	trips    roundTrips
 	group    reach
 }
 
@@ -201,6 +209,8 @@ type peerState struct {
 	check lossCheck
 	// isUnproven is set if the peer has been heard during a loss check, and has passed none since.
 	isUnproven bool
+	// isLate is set while the peer is down because of Config.MaxDelay.
+	isLate bool
 	// route lists the links used for sending, and alive lists the links on which the
 	// peer is heard.
 	route, alive []int
@@ -286,14 +296,17 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	}
 	var out []Action
 	if !p.up {
-		p.up, p.in, p.sample = true, quality{}, lossSample{}
+		p.up, p.in, p.trips = true, quality{}, roundTrips{}
+		if !ps.up {
+			p.sample = lossSample{} // If the peer stayed up, the link's outage counts as loss.
+		}
 		p.mtu.startSearch()
 		out = append(out, &LinkChange{peer, link, true})
 		if !ps.up && ps.check.isOpen {
 			out = c.sendCheckProbes(peer, cleanRun, out)
 		}
 	}
-	if !ps.up && !ps.check.isOpen {
+	if !ps.up && !ps.check.isOpen && !ps.isLate {
 		ps.up = true
 		out = append(out, &PeerUp{peer})
 		if c.cfg.CheckLoss {
@@ -317,10 +330,13 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 		out = c.recordSample(peer, p, b)
 		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}
+	took := time.Duration(timestamp(now)-b.Echo) * time.Microsecond
+	if b.Ack != 0 {
+		c.recordRoundTrip(&p.trips, took)
+	}
 	if b.Ack > checkProbeSize {
 		c.onProbeReply(p, int(b.Ack))
-		p.latency.addSample(time.Duration(timestamp(now)-b.Echo)*time.Microsecond,
-			cmp.Or(c.cfg.Tuned[link].Samples, defaultLatencySamples))
+		p.latency.addSample(took, cmp.Or(c.cfg.Tuned[link].Samples, defaultLatencySamples))
 	}
 	c.reroute(c.peers[peer])
 	if !b.Probe || b.Size == 0 {
@@ -413,6 +429,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 		}
 	}
 	out = c.tickLossCheck(step, out)
+	out = c.tickDelayCheck(out)
 	for _, id := range c.order {
 		out = c.checkTimeouts(id, out)
 	}
@@ -422,9 +439,10 @@ func (c *Core) Tick(now time.Duration) []Action {
 func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	p.silence += step
 	p.idle += step
+	p.trips.age += step
 	out = c.tickMulticast(id, p, step, out)
 	news := p.told != c.hearsPeer(id, p) && len(c.peers[id].links) > 1 || p.group.told != p.group.heard
-	size := c.dueConfirmationSize(p, step)
+	size := c.dueProbeSize(p, step)
 	if p.idle+c.cfg.Tick()/2 >= c.cfg.interval(p.link) || p.refusals > 0 || news || size > 0 {
 		p.idle = 0
 		out = append(out, c.newHeartbeat(id, p, size))
@@ -491,12 +509,14 @@ func (c *Core) peerSilence(id messaging.NodeID) time.Duration {
 func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	ps := c.peers[id]
 	any, why := false, ""
-	heard := c.peerSilence(id) < c.cfg.Limit
+	least := c.peerSilence(id)
 	for _, l := range ps.links {
 		p := ps.paths[l]
 		if !p.up {
 			continue
 		}
+		// A link's own timeout applies only while another link is heard, so the last link lasts until Config.NodeLimit.
+		heard := least < min(c.cfg.Limit, c.cfg.limit(l))
 		refused := p.refusals >= c.cfg.Refusals
 		switch {
 		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.shouldDelayPeerDown(id, p.silence):
@@ -521,7 +541,8 @@ func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	return out
 }
 
-// Up reports whether a peer is heard on any link and has not failed a loss check; see [Config.CheckLoss].
+// Up reports whether a peer is heard on any link and is neither lossy nor late; see [Config.CheckLoss] and
+// [Config.MaxDelay].
 func (c *Core) Up(peer messaging.NodeID) bool {
 	p := c.peers[peer]
 	return p != nil && p.up

@@ -79,9 +79,10 @@ func (s *lossSample) passes(isUp bool) bool {
 
 // A lossCheck is the state of the check of one peer.
 type lossCheck struct {
-	isOpen   bool          // the peer has yet to pass
-	wasHeard bool          // a packet has arrived since the check began
-	probed   time.Duration // how long the peer has been sent probes
+	isOpen    bool          // the peer has yet to pass
+	wasHeard  bool          // a packet has arrived since the check began
+	wasSilent bool          // the peer has been silent for half of Config.NodeLimit during the check
+	probed    time.Duration // how long the peer has been sent probes
 }
 
 // unusualSilence returns the silence after which a peer may have a fault.
@@ -131,7 +132,11 @@ func (c *Core) tickLossCheck(step time.Duration, out []Action) []Action {
 		c.beginLossCheck(false)
 	}
 	for _, id := range c.order {
-		if ps := c.peers[id]; ps.check.isOpen && ps.check.wasHeard {
+		ps := c.peers[id]
+		if c.isBeingChecked(id) && c.peerSilence(id) >= c.cfg.NodeLimit/2 {
+			ps.check.wasSilent = true
+		}
+		if ps.check.isOpen && ps.check.wasHeard {
 			ps.check.probed += step
 			ps.isUnproven = true
 			out = c.sendCheckProbes(id, probesPerTick, out)
@@ -227,12 +232,13 @@ func (c *Core) endLossCheck(out []Action) []Action {
 	return out
 }
 
-// dropLossyPeers declares all peers down that have lost half of their packets. If there are several, the fault is
-// probably on this node, and chance must not decide which of them it accuses.
+// dropLossyPeers declares all peers down that have not passed, and have lost half of their packets or been silent for
+// half of the time. If there are several, the fault is probably on this node, and chance must not decide which of
+// them it accuses.
 func (c *Core) dropLossyPeers(out []Action) []Action {
 	for _, id := range c.order {
 		s := c.peers[id].bestSample()
-		if !c.isBeingChecked(id) || !c.isSilent(id) && !s.hasLost(returnLossPercent) {
+		if !c.isBeingChecked(id) || !c.peers[id].check.wasSilent && !s.hasLost(returnLossPercent) {
 			continue
 		}
 		c.peers[id].up = false

@@ -41,7 +41,7 @@ type rank uint8
 const (
 	silent rank = iota // nothing is heard
 	oneWay             // heard, but not recently, or the peer does not hear us
-	lossy              // works in both directions, but loses many heartbeats
+	lossy              // works in both directions, but is slow or loses many heartbeats
 	good               // works in both directions with almost no loss
 )
 
@@ -111,7 +111,7 @@ func (c *Core) rank(p *path) rank {
 		return silent
 	case !p.hearsUs || !c.isRecentlyHeard(p):
 		return oneWay
-	case !p.in.good || !p.wellUs:
+	case !p.in.good || !p.wellUs || c.isSlow(p):
 		return lossy
 	}
 	return good
@@ -163,7 +163,7 @@ func (c *Core) reroute(ps *peerState) {
 // Route returns the links on which to send a packet to a peer. The slice is valid until
 // the next method call.
 //
-// A link is good if it works in both directions and loses almost no heartbeats. In passive
+// A link is good if it works in both directions, is not slow and loses almost no heartbeats. In passive
 // mode, Route returns the good link with the highest priority. If no link is good, the
 // mode does not matter, and Route returns the links that work in both directions. If there
 // are no such links, it returns the links on which the peer is heard, and as a last resort
