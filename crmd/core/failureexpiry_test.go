@@ -75,3 +75,16 @@ func TestUnmanagedResourceWithChangedParametersKeepsItsFailure(t *testing.T) {
 	c.setMeta("r0", "is-managed", "true")
 	c.waitFor("the recovery of r0", time.Minute, c.runsOnce("r0"))
 }
+
+// A reload is recorded as a start, so one that was planned before a failure must not count as the recovery.
+func TestReloadDoesNotHideFailureThatTheDCHasNotSeen(t *testing.T) {
+	c := newCluster(t, 2, 3, withFastMonitors(r0OnNode1())).bootAndSettle()
+	c.writeTakes = map[string]time.Duration{"node1": 5 * time.Second}
+	c.crashResource("r0")
+	c.runFor(1500 * time.Millisecond)
+	c.modify("resources", `<primitive id="r0"><instance_attributes id="p"><nvpair id="p1" name="fake" value="new"/></instance_attributes></primitive>`)
+	c.runWithoutFencing(time.Minute)
+	if c.countLogged("action:reload-agent") > 0 || c.runningOn("r0") == "" {
+		c.fatalf("r0 was reloaded, or was not recovered")
+	}
+}

@@ -296,6 +296,7 @@ func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
 	if op.Interval == 0 && op.Action != "notify" {
 		l.unfinishedOps[op.UserData] = op
 		l.dropReload(op.Resource, "another operation has overtaken the reload")
+		delete(l.newFailures, op.Resource)
 	}
 	t := l.NextToken()
 	l.answers[t] = func(err error, call int) {

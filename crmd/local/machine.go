@@ -52,6 +52,8 @@ type machine struct {
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 	reloads map[string]heldReload // by resource
+	// newFailures holds the resources with a failure that the DC may not have seen, because no action was waiting for it.
+	newFailures map[string]bool
 
 	leaving bool
 	// handedOver is set when another node has taken over writing this machine's history. This node
@@ -91,6 +93,7 @@ func newMachine(c *view.Cluster, uuid, name string) *machine {
 		writes:      map[step.Token]func(cib.Version, error){},
 		agents:      map[lrmd.Agent]*agent{},
 		reloads:     map[string]heldReload{},
+		newFailures: map[string]bool{},
 
 		mayLackDisks: func(string) bool { return false },
 	}

@@ -240,6 +240,9 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	if res.Status != lrmd.StatusPending && history.Failed(res, targetRC(res.Op)) {
 		// A reload is recorded as a start, which would count as the recovery from this failure.
 		l.dropReload(res.Op.Resource, "the resource has failed")
+		if res.Op.Interval > 0 || res.Op.Action == "asyncmon" {
+			l.newFailures[res.Op.Resource] = true
+		}
 	}
 	wasExpected := l.history.ExpectsArrival(res.Op.Resource)
 	records := l.history.Add(res, history.OriginUpdate, meta)
