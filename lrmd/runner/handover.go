@@ -65,6 +65,7 @@ func (e *Executor) endInheritedRuns(ctx context.Context, req agents.Request) boo
 
 // runAfterHandover runs an operation of a resource for which [Executor.isHandedOver] is true.
 func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req agents.Request) agents.Result {
+	inherited := slices.DeleteFunc(e.lingering.of(req.Instance), func(r remnant) bool { return r.action != req.Action })
 	if !e.endInheritedRuns(ctx, req) {
 		if ctx.Err() != nil {
 			return agents.Result{Exit: agents.GenericError, Status: agents.StatusCancelled}
@@ -80,6 +81,8 @@ func (e *Executor) runAfterHandover(ctx context.Context, c classes.Class, req ag
 			return res
 		}
 	}
+	// The earlier run's subreaper may be about to exit. If it counted as a leftover process, the agent would run once more.
+	e.awaitRemnants(ctx, inherited, exitGrace)
 	return e.runConclusively(ctx, c, req)
 }
 
