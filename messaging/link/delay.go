@@ -5,7 +5,6 @@ package link
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/messaging"
@@ -82,23 +81,26 @@ func (c *Core) isPrompt(id messaging.NodeID) bool {
 	return r.hasReply && r.slowLeft == 0
 }
 
-func (c *Core) hasBecomeLate(id messaging.NodeID) bool {
-	return c.Up(id) && c.fastestLink(id).lateFor >= c.cfg.NodeLimit
-}
-
 // tickDelayCheck declares late peers down, and lets those that have recovered come up with their next packet.
 //
-// A node acts only if it and its prompt peers are at least half of the cluster. Otherwise the fault may be its own, or
-// the whole network may be slow, and excluding a peer would not help.
+// A node acts only if it and its prompt peers are a majority of the cluster. Otherwise the fault may be its own, or the
+// whole network may be slow, and excluding a peer would not help. Half of the cluster does not split a ring that may
+// still work, but it does keep out a peer that has been slow ever since it came up.
 func (c *Core) tickDelayCheck(out []Action) []Action {
-	prompt := 1
+	prompt, hasLate, hasLateNewcomer := 1, false, false
 	for _, id := range c.order {
-		if !c.cfg.checksDelay() || c.isPrompt(id) {
-			c.peers[id].isLate = false
+		switch ps := c.peers[id]; {
+		case !c.cfg.checksDelay() || c.isPrompt(id):
+			ps.isLate, ps.wasPrompt = false, true
 			prompt++
+		case !ps.up:
+			ps.wasPrompt = false
+		case c.fastestLink(id).lateFor >= c.cfg.NodeLimit:
+			hasLate, hasLateNewcomer = true, hasLateNewcomer || !ps.wasPrompt
 		}
 	}
-	if !c.cfg.checksDelay() || 2*prompt < len(c.order)+1 || !slices.ContainsFunc(c.order, c.hasBecomeLate) {
+	size := len(c.order) + 1
+	if mustAct := hasLate && 2*prompt > size || hasLateNewcomer && 2*prompt == size; !mustAct {
 		return out
 	}
 	// Peers behind the same slow connection are reported together, even if some are just below the limit.

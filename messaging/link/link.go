@@ -211,6 +211,8 @@ type peerState struct {
 	isUnproven bool
 	// isLate is set while the peer is down because of Config.MaxDelay.
 	isLate bool
+	// wasPrompt is set if the peer has answered promptly since it came up.
+	wasPrompt bool
 	// route lists the links used for sending, and alive lists the links on which the
 	// peer is heard.
 	route, alive []int

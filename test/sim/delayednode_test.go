@@ -123,3 +123,20 @@ func TestDeafNodeWithTunedLinks(t *testing.T) {
 		})
 	}
 }
+
+// Half of a cluster keeps a late member, because both halves would otherwise lose the ring. It keeps out a late newcomer.
+func TestDelayBetweenTwoNodes(t *testing.T) {
+	for seed := range uint64(5) {
+		c, nodes := formDefaultRing(t, seed, 2, 1, true)
+		delayFor(c, time.Hour, c.cfg.Token*120/100, func(from, _ int) bool { return from == nodes[0].index })
+		if separatesWithin(c, 10*time.Second, nodes) {
+			t.Errorf("seed %d: the ring has split", seed)
+		}
+		nodes[0].leave()
+		c.w.After(4*time.Second, func() { nodes[0].start(false) })
+		c.w.Run(c.w.Now()+12*time.Second, nil)
+		if c.w.Run(c.w.Now()+10*time.Second, func() bool { return nodes[1].state != totem.Operational }) {
+			t.Errorf("seed %d: the newcomer still disturbs the other node", seed)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// startWithWatchdogs starts the nodes with watchdog fencing, and a service on node1.
+func (c *cluster) startWithWatchdogs(bin string, nodes ...int) {
+	c.bin = bin
+	c.start(nodes...)
+	c.awaitOnline(nodes...)
+	c.loadConfig(1, "property stonith-watchdog-timeout=10s\n"+service+"\nlocation home svc 100: node1")
+	c.awaitService(1)
+	for _, n := range nodes {
+		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
+	}
+	c.awaitIdle(1)
+}
+
+// Two rooms have two nodes each, and a transfer fills the queue between them. The ring can tolerate this delay, but
+// neither room has quorum by itself.
+func TestSlowUplinkDoesNotCostBothHalvesTheirQuorum(t *testing.T) {
+	for _, delay := range []int{500, 1150} {
+		t.Run(fmt.Sprint(delay), func(t *testing.T) {
+			c := newCluster(t, 4)
+			c.start(1, 2, 3, 4)
+			c.awaitOnline(1, 2, 3, 4)
+			c.loadConfig(1, fenceDevice+service+"\nlocation home svc 100: node1")
+			c.awaitService(1)
+			c.awaitIdle(1)
+			c.write("actions.log", 0o644, "")
+			c.delayUplink(delay)
+			c.pause(25 * time.Second)
+			if actions := c.read("actions.log"); strings.Contains(actions, "stop") {
+				t.Errorf("actions: %q\n%s%s", actions, c.run(1, "crm_mon -1"), c.run(3, "crm_mon -1"))
+			}
+		})
+	}
+}
+
+// The delay of node3 is too short to exclude it. A change of the membership must not reset the healthy nodes.
+func TestFakeWatchdogsSurviveRingChangeWithToleratedDelay(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	for _, delay := range []int{100, 850} {
+		t.Run(fmt.Sprint("crash ", delay), func(t *testing.T) {
+			c := newCluster(t, 4)
+			c.startWithWatchdogs(bin, 1, 2, 3, 4)
+			c.delayNode3(delay)
+			c.checkSurvivors(10 * time.Second)
+			t.Log("node4 loses power")
+			c.powerOff(4)
+			c.checkSurvivors(25 * time.Second)
+		})
+	}
+	for _, delay := range []int{100, 800} {
+		t.Run(fmt.Sprint("join ", delay), func(t *testing.T) {
+			c := fakeWatchdogCluster(t, bin)
+			c.stop(3)
+			c.delayNode3(delay)
+			c.pause(3 * time.Second)
+			c.start(3)
+			c.checkSurvivors(35 * time.Second)
+		})
+	}
+}
+
+// delayUplink delays the packets that node3 and node4 send to the other nodes by a number of milliseconds.
+func (c *cluster) delayUplink(delay int) {
+	c.inNamespace("sh", "-c", strings.ReplaceAll(slowPort, "127.0.0.13", "127.0.0.13-127.0.0.14"))
+	transfer := c.spawn(0, "python3", "-c", bulkTransfer, fmt.Sprint(delay))
+	c.t.Cleanup(func() { _, _ = transfer.Process.Kill(), transfer.Wait() })
+}
+
+func TestFakeWatchdogsSurviveADelayBetweenTwoHalves(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	c := newCluster(t, 4)
+	c.startWithWatchdogs(bin, 1, 2, 3, 4)
+	c.delayUplink(1150)
+	c.checkSurvivors(35 * time.Second)
+}
