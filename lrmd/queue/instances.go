@@ -50,8 +50,9 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 // isFailureCleanedUp reports whether a probe or stop of a resource has failed, and its history has been erased since.
 // The scheduler also repeats a probe whose failure has expired, but no administrator vouches for that one.
 func (c *Core) isFailureCleanedUp(resource string) bool {
-	_, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
-	return c.instances[resource].Failed && !hasProbe
+	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
+	wasBelieved := hasProbe && isUnchecked(probe)
+	return c.instances[resource].Failed && (!hasProbe || wasBelieved)
 }
 
 // degradedStopReason is the exit reason of a stop whose agent exited with the "degraded" code and gave no reason.

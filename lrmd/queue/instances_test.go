@@ -77,6 +77,9 @@ func TestProbeFailsIfAgentCannotCheckActiveResource(t *testing.T) {
 			t.Errorf("without a cleanup: exit code %d is reported as %d, want 1", exit, got)
 		}
 		probe("after a cleanup of that failure", exit)
+		if got := runToEnd(t, c, operation("monitor", ""), exit); got != exit {
+			t.Errorf("when the believed probe is repeated: exit code %d is reported as %d", exit, got)
+		}
 	}
 }
 

@@ -210,6 +210,9 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 		*lastFailure = h.xml
 		*onFail = max(*onFail, min(strategy, OnFailRestart))
 		h.recordFailure()
+		if h.exit == ExitFailedPromoted || h.exit == ExitPromoted {
+			h.r.Role = RolePromoted
+		}
 		h.applyFailedState(OnFailRestart)
 	case h.task == "migrate_to" || h.task == "migrate_from":
 		h.applyFailedState(OnFailRestart) // the other node may not have been recovered yet
