@@ -45,6 +45,9 @@ func (s *userStore) Attrs(ctx context.Context, name, node string) ([]cib.Attr, e
 	if s.user.Privileged() {
 		return s.Engine.Attrs(ctx, name, node)
 	}
+	if err := s.awaitReadGate(ctx); err != nil {
+		return nil, err
+	}
 	var root *etree.Element
 	var table attrs.Table
 	if err := s.runInLoop(ctx, func() { root, table = s.core.Root(), s.core.Table() }); err != nil {

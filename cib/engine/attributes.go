@@ -168,6 +168,9 @@ func matchingNames(root *etree.Element, place attrs.Place, pattern string) ([]st
 
 // Attrs implements cib.Store.
 func (e *Engine) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error) {
+	if err := e.awaitReadGate(ctx); err != nil {
+		return nil, err
+	}
 	var list []cib.Attr
 	err := e.runInLoop(ctx, func() { list = e.core.Attrs(name, node) })
 	return list, err

@@ -111,6 +111,7 @@ type Engine struct {
 	discards queue[*etree.Element]
 	snapshot snapshotFile
 	watch    watchers
+	reads    readGate
 	ctx      context.Context //nolint:containedctx // spans the lifetime of the engine's goroutines
 	cancel   context.CancelFunc
 	done     sync.WaitGroup
@@ -174,6 +175,7 @@ func Open(cfg Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.initReadGate(stored.Snapshot != nil)
 	e.core = replica.Start(stored)
 	e.current.Store(newPublishedDoc(e.core.Root(), 1))
 	if e.met, err = newMetrics(cfg.Metrics, e); err != nil {
@@ -295,6 +297,9 @@ func (e *Engine) publishState() {
 	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
 	if *e.met.state.Load() != now {
 		e.met.state.Store(&now)
+	}
+	if now.mode == replica.ModeReady {
+		e.reads.open()
 	}
 	if e.core.AwaitsDisk() {
 		select {

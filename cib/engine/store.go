@@ -26,6 +26,11 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if e.ctx.Err() != nil {
 		return cib.Result{}, cib.NotSent(cib.ErrClosed)
 	}
+	if req.Op == cib.OpQuery {
+		if err := e.awaitReadGate(ctx); err != nil {
+			return cib.Result{}, err
+		}
+	}
 	p := e.current.Load()
 	if req.Op == cib.OpQuery {
 		p, err := p.viewFor(acl.User{Name: req.User, Groups: req.Groups})

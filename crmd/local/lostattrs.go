@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/view"
 )
 
 // This file restores transient attributes after the CIB's status section was lost. A cluster node's CIB daemon
@@ -32,15 +33,27 @@ func (l *Node) KeepRemoteAttrs(former *etree.Element) {
 
 func hasMembership(state *etree.Element) bool { return document.Get(state, "in_ccm") != "" }
 
-// addLostAttrs adds the remembered attributes of a remote node to an update of its node_state. It adds none
-// if another controller has recorded the node's membership in the meantime, for example after fencing it.
-func (l *Node) addLostAttrs(r *remote, update *etree.Element) {
+// restoreRemoteAttrs writes the remembered attributes of a remote node. It writes none if another controller has
+// recorded the node's membership in the meantime, for example after fencing it.
+func (l *Node) restoreRemoteAttrs(r *remote) {
 	lost, state := r.lostAttrs, l.NodeState(r.name)
 	r.lostAttrs = nil
 	if lost == nil || hasMembership(state) {
 		return
 	}
+	update := view.RemoteState(r.name)
 	update.AddChild(missingAttrs(lost, state))
+	l.writeStateUnless("@in_ccm", update)
+}
+
+// writeStateUnless updates a node_state element, unless the cluster's copy of it has a match for a relative XPath.
+// This controller's own copy cannot show that the status section was lost, because a restarted CIB daemon has none
+// until it has synchronized with its peers.
+func (l *Node) writeStateUnless(path string, update *etree.Element) {
+	req := statusUpdate(update)
+	req.Section, req.CanCreate = "", false
+	req.XPath = "/cib/status[not(" + view.StatePath(document.ID(update), path) + ")]"
+	l.ownWrite(req, nil)
 }
 
 // RestoreOwnAttrs restores this node's transient attributes if the status section was lost while the local CIB daemon
@@ -57,7 +70,7 @@ func (l *Node) RestoreOwnAttrs(former *etree.Element) {
 	}
 	update := document.New("node_state", "id", l.uuid, "uname", l.name)
 	update.AddChild(missingAttrs(document.Clone(sets), state))
-	l.ownWrite(statusUpdate(update), nil)
+	l.writeStateUnless("transient_attributes/*/nvpair[@name='"+cib.AttrBootID+"']", update)
 }
 
 // isFromBoot reports whether a transient_attributes element, which may be nil, belongs to the given boot of its node.

@@ -33,7 +33,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	whole := true
 	state := view.RemoteState(r.name, append(status.MachineAttrs(r.address, r.container),
 		"in_ccm", "true", "absent", "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
-	l.addLostAttrs(r, state)
+	l.restoreRemoteAttrs(r)
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
 		if !whole || err != nil {

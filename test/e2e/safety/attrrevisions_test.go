@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -82,5 +83,28 @@ func TestLaggingReplicaDoesNotRestoreClearedFailCount(t *testing.T) {
 			c.wantNoInstanceStopped()
 			t.Log(c.run(1, "crm_failcount -G -r svc -N node3"))
 		})
+	}
+}
+
+// A restarted cibd has no status section until it has synchronized. Its controller must not take that for a loss of the
+// section, and write back the values that it saw last. Agents must not find their attributes unset either.
+func TestSlowRestartOfReplicaRestoresNoOldValue(t *testing.T) {
+	c := clusterWithAttributes(t, 0, "")
+	c.run(1, "attrd_updater -N node3 -n lag -U old")
+	c.awaitIdle(1)
+	c.signalProcesses(3, "cibd", syscall.SIGSTOP)
+	c.run(1, "attrd_updater -N node3 -n lag -U new")
+	c.signalProcesses(2, "cibd", syscall.SIGSTOP) // The synchronization waits for this replica.
+	c.signalProcesses(3, "cibd", syscall.SIGKILL)
+	c.pause(time.Second)
+	for _, query := range []string{"attrd_updater -n lag -Q", "crm_attribute -l reboot -n lag -G"} {
+		if got, err := c.try(3, query); err != nil || !strings.Contains(got, "new") {
+			t.Errorf("%s on the restarted node: got %q and %v, want the value new", query, got, err)
+		}
+	}
+	c.signalProcesses(2, "cibd", syscall.SIGCONT)
+	c.pause(5 * time.Second)
+	if got := c.run(1, "crm_attribute -N node3 -l reboot -n lag -G"); !strings.Contains(got, "value=new") {
+		t.Errorf("got %q, want the value new", got)
 	}
 }
