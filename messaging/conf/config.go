@@ -79,8 +79,8 @@ type Config struct {
 	BlockUnlisted bool
 	ClearHighBit  bool
 	NetMTU        int
-	// KnetMTU is a fixed packet size, or 0 if none is set. A fixed size disables path MTU
-	// discovery. ProbeEvery is the number of seconds between runs of path MTU discovery.
+	// KnetMTU is the largest packet size, or 0 if none is set. It takes precedence over NetMTU.
+	// ProbeEvery is the number of seconds between runs of path MTU discovery.
 	KnetMTU     int
 	ProbeEvery  Number
 	Compression Compression

@@ -81,12 +81,12 @@ func TestBuildAppliesLinkSettings(t *testing.T) {
 	if w := wireLinks(c, &cfg); len(w) != 1 || w[0].DSCP != 46 {
 		t.Errorf("sockets %+v", w)
 	}
-	// A fixed MTU disables discovery.
+	// knet_mtu is the upper limit of the discovery.
 	s = newTestSource(t, t.TempDir(), "node1", confText(9, 2, " knet_mtu: 1400\n"), 1)
 	if c, err = Load(s); err != nil {
 		t.Fatal(err)
 	}
-	if cfg, err = Build(s, c); err != nil || cfg.Link.MTU != 0 || cfg.Totem.MTU != 1400-ipUDPHeaders-60 {
+	if cfg, err = Build(s, c); err != nil || cfg.Link.MTU != 1400 || cfg.Totem.MTU != 1400-ipUDPHeaders-60 {
 		t.Errorf("links %+v, packets of %d bytes, %v", cfg.Link, cfg.Totem.MTU, err)
 	}
 }

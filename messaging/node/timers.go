@@ -27,10 +27,10 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
-	if c.KnetMTU == 0 {
-		l.MTU = min(c.NetMTU, link.MaxMTU)
-		l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
-	}
+	// Discovery runs even if knet_mtu is set. If a node's large packets were dropped unnoticed, the healthy nodes would
+	// leave the ring for failing to receive them.
+	l.MTU = min(cmp.Or(c.KnetMTU, c.NetMTU), link.MaxMTU)
+	l.ProbeEvery = time.Duration(c.ProbeEvery.Or(uint64(link.DefaultProbeEvery/time.Second))) * time.Second
 	return l
 }
 
