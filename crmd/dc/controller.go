@@ -95,6 +95,7 @@ func (d *Controller) Proceed() {
 	d.states.reprobeTargets()
 	d.states.verifyCIB()
 	d.transitions.followCIBCheck()
+	d.fencer.releaseRequests()
 	d.transitions.maybeRunScheduler()
 	d.publishState()
 	d.fencer.setFenceTimer()
@@ -109,6 +110,7 @@ const (
 	timerRecheck    = "recheck"
 	timerFence      = "fence"
 	timerRefence    = "refence"
+	timerRequests   = "requests" // a held fencing request expires
 	timerAttributes = "attributes"
 	timerRewrite    = "rewrite"
 	timerCompute    = "compute"
@@ -139,9 +141,9 @@ func (d *Controller) Timer(name string) {
 	}
 }
 
-// Idle reports whether this DC has nothing left to do.
+// Idle reports whether this DC has nothing left to do. A DC that receives no CIB updates cannot know that.
 func (d *Controller) Idle() bool {
-	return d.State == fsa.Idle && d.transitions.isIdle() && !d.writer.isWriting()
+	return d.State == fsa.Idle && d.transitions.isIdle() && !d.writer.isWriting() && !d.Stale
 }
 
 // Transition returns the number of the last transition.

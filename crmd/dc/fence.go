@@ -293,10 +293,16 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 	if timeout <= 0 {
 		timeout = f.Options.Duration("stonith-timeout")
 	}
-	f.startFencing(fencing.Request{
+	req := fencing.Request{
 		ID: msg.ID, Target: msg.Target, Action: msg.Action, Client: msg.Client, Origin: msg.Origin, Timeout: timeout,
 		Delay: max(msg.Delay, 0), NoDelay: msg.Delay < 0,
-	})
+	}
+	// A delayed unfencing could undo a later fencing, and a node that asks to be fenced is about to exit.
+	if msg.Action == "on" || msg.Client == fencing.Controller || f.hasBegun(msg.ID) {
+		f.startFencing(req)
+		return
+	}
+	f.holdRequest(req)
 }
 
 // onFenceRan handles the result of running a fence device.

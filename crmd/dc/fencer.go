@@ -35,6 +35,7 @@ type fencer struct {
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
+	held          []*heldRequest
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -67,6 +68,7 @@ type fenceTransitions interface {
 
 // fenceWriter is what a [fencer] needs from the CIB writer.
 type fenceWriter interface {
+	catchUp(then func())
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 

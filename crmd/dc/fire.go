@@ -5,6 +5,7 @@ package dc
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -74,13 +75,25 @@ func (t *transitions) invoke(a *graph.Action, key string) {
 		t.abandonAction(a, "the node has no controller")
 		return
 	}
-	certified := t.certifier.withCertificate(withMigrateToKey(t.Cluster, *a))
+	certified := t.certifier.withCertificate(withFencedMark(t.Cluster, withMigrateToKey(t.Cluster, *a)))
 	if err := checkCertificate(&certified, key); err != nil {
 		t.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
 		t.abandonAction(a, err.Error())
 		return
 	}
 	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: certified}})
+}
+
+// withFencedMark adds [history.FencedParam] to the start of a connection if its remote node is recorded as fenced.
+func withFencedMark(c *view.Cluster, a graph.Action) graph.Action {
+	if !a.OfConnection() || a.Operation != "start" {
+		return a
+	}
+	state := c.NodeState(a.Primitive.ID)
+	if at := document.Get(state, "node_fenced"); at != "" && at != "0" && document.Get(state, "in_ccm") != "true" {
+		a.Attributes = append(slices.Clip(a.Attributes), graph.Attr{Name: history.FencedParam, Value: "true"})
+	}
+	return a
 }
 
 // checkCertificate returns an error if an action's certificate shows that the action is unsafe. The target node

@@ -134,14 +134,15 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 // watchCIB delivers each change of the CIB to the state machine. The document is modified
 // only on the main loop's goroutine.
 func (e *Engine) watchCIB(ctx context.Context) {
+	hasCopy := false
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		again, cancel := context.WithCancel(ctx)
-		w, err := e.cfg.Store.Watch(again)
+		w, err := e.openCIBWatch(again, hasCopy)
 		for err == nil {
 			var ch cib.Change
 			if ch, err = w.Next(again); err == nil {
 				err = e.onCIBChange(ch, cancel)
-				attempt = 0
+				attempt, hasCopy = 0, true
 			}
 		}
 		cancel()
@@ -157,6 +158,18 @@ func (e *Engine) watchCIB(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// openCIBWatch starts a watch. If the controller has a copy of the CIB, it first makes a query, which a restarted CIB
+// daemon delays until it has synchronized. That daemon's empty status section would otherwise replace the real one. A
+// controller without a copy cannot wait, because it needs the configuration to feed its watchdog.
+func (e *Engine) openCIBWatch(ctx context.Context, hasCopy bool) (cib.Watch, error) {
+	if hasCopy {
+		if _, err := e.cfg.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true}); err != nil {
+			return nil, err
+		}
+	}
+	return e.cfg.Store.Watch(ctx)
 }
 
 func (e *Engine) onCIBChange(ch cib.Change, again context.CancelFunc) error {

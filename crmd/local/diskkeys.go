@@ -53,7 +53,14 @@ func (l *Node) checkKey(d fencing.Device, target string) error {
 
 // checkKeyOfRun is like [Node.checkKey] for an order to run a device.
 func (l *Node) checkKeyOfRun(a step.RunFence) error {
-	if err := l.checkKey(a.Device, a.Run.Target); err != nil && a.Run.Action != "on" {
+	if a.Run.Action == "on" {
+		return nil
+	}
+	hasKey := diskkeys.UseOf(a.Device, a.Run.Target, l.keys.positions).Key != ""
+	if hasKey && document.At(l.Root, "status", "node_state") == nil {
+		return fmt.Errorf("%s cannot check the key of %s until its cibd has synchronized", l.name, a.Run.Target)
+	}
+	if err := l.checkKey(a.Device, a.Run.Target); err != nil {
 		return fmt.Errorf("%w; switch the node off, and run stonith_admin --confirm %s", err, a.Run.Target)
 	}
 	return nil

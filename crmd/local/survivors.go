@@ -17,7 +17,8 @@ import (
 // unfence it.
 func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	state := l.NodeState(r.name)
-	if r.guest || document.Get(state, "in_ccm") == "true" {
+	isFenced := slices.ContainsFunc(r.held, func(res lrmd.Result) bool { return res.Op.Params[history.FencedParam] != "" })
+	if r.guest || !isFenced && document.Get(state, "in_ccm") == "true" {
 		return nil
 	}
 	names := mayBeRunning(r.name, snap)
@@ -29,7 +30,7 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 		return nil
 	}
 	n := c.FindNode(r.name)
-	if n == nil || n.RemoteFenced {
+	if n == nil || n.RemoteFenced || isFenced {
 		return names
 	}
 	// The CIB does not show the node as fenced, but that record may have been lost with the status section. A
