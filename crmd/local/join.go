@@ -84,6 +84,11 @@ func (l *Node) Proceed() {
 	if l.writesFor == id {
 		return // The history is already being written, and the confirmation is sent when that is done.
 	}
+	if l.toWrite && l.Stale {
+		// The DC will ask again. A queued write could complete the join before this controller has seen the CIB and
+		// restored its attributes; see [Node.RestoreOwnAttrs].
+		return
+	}
 	if l.toWrite {
 		l.writesFor = id
 		l.writeHistory(func(v cib.Version, err error) {
