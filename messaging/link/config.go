@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package link
+
+import (
+	"fmt"
+	"time"
+)
+
+// Config configures the failure detector. Shorter limits detect a dead node sooner but
+// cause more false alarms on busy machines.
+type Config struct {
+	// Interval is the longest time between two packets to a peer on one link.
+	Interval time.Duration
+	// Limit is how long a link may be silent before it counts as down, provided that the
+	// peer is still heard on another link.
+	Limit time.Duration
+	// NodeLimit is how long a peer must be silent on all links before it counts as dead. The value is close to the
+	// token timeout. A pause or network outage that is too short to break the ring is therefore not mistaken for a
+	// dead node.
+	NodeLimit time.Duration
+	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
+	// daemon is assumed to be dead. Any packet from the peer resets the count.
+	Refusals int
+	// RefusedSilence is how long a peer must be silent before "port unreachable" errors can mark
+	// the peer as down. Such an error means that the peer's daemon is gone but its machine is up.
+	// The peer's resources are then still running, and systemd is about to restart the daemon. The
+	// value must therefore leave enough time for that restart. The required silence also prevents
+	// forged ICMP errors from marking a live peer as down.
+	RefusedSilence time.Duration
+	// CheckLoss makes a peer count as down while it loses most of its packets. The caller must then pass all heartbeats
+	// to [Core.Beat], and discard the other packets of a peer that is not [Core.Up].
+	CheckLoss bool
+	// MaxDelay makes a peer count as down if its round trips on all links take this long for a period of NodeLimit.
+	// It has no effect if it is zero or CheckLoss is not set.
+	MaxDelay time.Duration
+
+	// Mode selects how multiple links to a peer are used. In passive mode, the link
+	// with the highest Priority is preferred among equally good links.
+	Mode     Mode
+	Priority [MaxLinks]uint8
+	// Group is indexed by link number. An entry is true if that link uses multicast for packets to
+	// all nodes.
+	Group [MaxLinks]bool
+	// Tuned holds the settings that are overridden for individual links. A field that is
+	// zero keeps the setting that applies to all links.
+	Tuned [MaxLinks]Tuning
+	// MTU is the largest packet size to probe, including all headers. Zero disables path
+	// MTU discovery. While discovery is enabled, a probe of the current path MTU is sent
+	// periodically.
+	MTU int
+	// ProbeEvery is the interval between attempts to raise the path MTU.
+	ProbeEvery time.Duration
+}
+
+// Defaults of the detector.
+const (
+	DefaultInterval = 120 * time.Millisecond
+	DefaultRefusals = 3
+	// RestartGrace is the default for RefusedSilence: the time allowed for restarting a
+	// killed daemon.
+	RestartGrace = 1100 * time.Millisecond
+	// MinIntervals is the minimum number of heartbeat intervals that Config.Limit must cover.
+	MinIntervals = 3
+	// linkLimitPercent determines the default Config.Limit. nodeLimitPercent determines
+	// the default time for which a peer may be silent on all links. Both are percentages
+	// of the token timeout.
+	linkLimitPercent = 60
+	nodeLimitPercent = 90
+	// maxDelayPercent is the default Config.MaxDelay in percent of the token timeout. The rest of that timeout is left
+	// for the other members.
+	maxDelayPercent = 80
+	// intervalPercent is the default Interval in percent of the token timeout. The result
+	// is clamped between minInterval and DefaultInterval.
+	intervalPercent = 12
+	minInterval     = 10 * time.Millisecond
+	// singleLinkPercent is the default heartbeat interval for nodes with a single link, as a
+	// percentage of the token timeout. The interval is capped at maxSingleLinkInterval. A longer
+	// interval would delay failure detection, because Config.NodeLimit includes one interval as a
+	// margin (see [NodeLimit]).
+	singleLinkPercent     = 10
+	maxSingleLinkInterval = 250 * time.Millisecond
+)
+
+// LoneInterval returns the default heartbeat interval for a node that has only one link. Nodes with
+// several links send heartbeats more often, because they also use heartbeats to choose a link.
+func LoneInterval(token time.Duration) time.Duration {
+	return max(min(token*singleLinkPercent/100, maxSingleLinkInterval), minInterval)
+}
+
+// DefaultConfig returns the default configuration for a token timeout.
+func DefaultConfig(token time.Duration) Config {
+	c := Config{Interval: min(DefaultInterval, max(token*intervalPercent/100, minInterval)), Refusals: DefaultRefusals}
+	c.Limit = max(token*linkLimitPercent/100, MinIntervals*c.Interval)
+	c.NodeLimit = NodeLimit(token, c)
+	c.MaxDelay = token * maxDelayPercent / 100
+	c.RefusedSilence = RestartGrace
+	c.ProbeEvery = DefaultProbeEvery
+	for l := range c.Priority {
+		c.Priority[l] = DefaultPriority
+	}
+	return c
+}
+
+// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes a margin
+// of one heartbeat interval and two ticks, because a peer's measured silence can be longer than the
+// outage that caused it:
+//
+//   - The peer's last packet may be one interval and half a tick old when the outage begins.
+//   - After the outage, the peer is not heard until it sends its next packet.
+//   - Silence is measured in whole ticks.
+func NodeLimit(token time.Duration, c Config) time.Duration {
+	return max(token*nodeLimitPercent/100+c.longestInterval()+2*c.Tick(), c.Limit)
+}
+
+func (c *Config) validate() error {
+	if c.NodeLimit < c.Limit {
+		return fmt.Errorf("link: the node timeout (%s) must not be less than the link timeout (%s)", c.NodeLimit, c.Limit)
+	}
+	if c.Interval <= 0 || c.Limit < MinIntervals*c.Interval || c.Refusals < 1 || c.RefusedSilence < 0 {
+		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): the timeout must be at least %d intervals",
+			c.Interval, c.Limit, c.Refusals, MinIntervals)
+	}
+	if err := c.validateTuned(); err != nil {
+		return err
+	}
+	if c.MTU != 0 && (c.MTU < FloorMTU || c.MTU > MaxMTU || c.ProbeEvery <= 0) {
+		return fmt.Errorf("link: MTU %d, probe interval %s: the MTU must be between %d and %d and the interval must be positive",
+			c.MTU, c.ProbeEvery, FloorMTU, MaxMTU)
+	}
+	return nil
+}
