@@ -46,7 +46,7 @@ func outletCluster(t *testing.T, devices string) *cluster {
 		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
 	}
 	c.start(1)
-	c.pause(2 * time.Second)
+	c.awaitOnline(1)
 	c.startWithSeparateDaemon(2, "lrmd")
 	c.start(3)
 	c.awaitOnline(1, 2, 3)

@@ -22,7 +22,7 @@ func TestNodeWithOutdatedCIBDoesNotSwitchFormerOutlet(t *testing.T) {
 				c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
 			}
 			c.start(1)
-			c.pause(2 * time.Second)
+			c.awaitOnline(1)
 			c.startWithSeparateDaemon(2, "cibd")
 			c.start(3, 4, 5)
 			c.awaitOnline(1, 2, 3, 4, 5)
