@@ -28,7 +28,7 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	}
 	req := wire.FenceRequest{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
-		Timeout: ev.Timeout, Delay: ev.Delay,
+		Timeout: ev.Timeout, Delay: ev.Delay, AdminEpoch: b.Version.AdminEpoch, Epoch: b.Version.Epoch,
 	}
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))

@@ -126,6 +126,8 @@ func (d *Controller) Timer(name string) {
 		d.joins.retryJoins()
 	case timerRecheck:
 		d.transitions.recheck()
+	case timerRequests:
+		d.fencer.releaseRequests()
 	case timerRefence:
 		d.fencer.onRetryTimer()
 	case timerCompute:

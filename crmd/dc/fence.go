@@ -278,33 +278,6 @@ func (f *fencer) jitter(id string, n int64) int64 {
 	return int64(h % uint64(n)) //nolint:gosec // n is positive and small
 }
 
-// onFenceRequest starts a fencing that a client has requested.
-func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
-	if f.Root == nil {
-		return
-	}
-	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
-		// Ignore a node's request for its own fencing in maintenance mode. The node has not seen maintenance mode
-		// begin, for example because its CIB daemon is down. Its controller will exit on its own.
-		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
-		return
-	}
-	timeout := msg.Timeout
-	if timeout <= 0 {
-		timeout = f.Options.Duration("stonith-timeout")
-	}
-	req := fencing.Request{
-		ID: msg.ID, Target: msg.Target, Action: msg.Action, Client: msg.Client, Origin: msg.Origin, Timeout: timeout,
-		Delay: max(msg.Delay, 0), NoDelay: msg.Delay < 0,
-	}
-	// A delayed unfencing could undo a later fencing, and a node that asks to be fenced is about to exit.
-	if msg.Action == "on" || msg.Client == fencing.Controller || f.hasBegun(msg.ID) {
-		f.startFencing(req)
-		return
-	}
-	f.holdRequest(req)
-}
-
 // onFenceRan handles the result of running a fence device.
 func (f *fencer) onFenceRan(a fencing.Answer) {
 	if a.CutOff != "" {

@@ -35,7 +35,7 @@ type fencer struct {
 	planned       map[string]bool   // the lowercase names of the nodes that the latest plan fences; nil before the first plan
 	retries       []time.Duration   // the times at which the backoffs of failed fencings end
 	overtaken     overtakenFencings
-	held          []*heldRequest
+	held          []heldRequest
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -68,7 +68,6 @@ type fenceTransitions interface {
 
 // fenceWriter is what a [fencer] needs from the CIB writer.
 type fenceWriter interface {
-	catchUp(then func())
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 

@@ -5,16 +5,20 @@ package dc
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // A client's fencing request reaches the DC even if the DC's CIB daemon is down or hung. With an outdated outlet or
-// level, the fencing would succeed although its target keeps running. The request therefore waits until the DC has seen
-// an empty write of its own. If the DC hands over its role meanwhile, the client's node repeats the request.
+// level, the fencing would succeed although its target keeps running. The request therefore waits while the DC has a
+// reason to doubt its CIB. If the DC hands over its role meanwhile, the client's node repeats the request.
+//
+// The DC does not test its CIB with a write, because that could wait for the very node that is to be fenced.
 
 const (
 	// maxRequestHold is longer than the time after which a hung CIB daemon is restarted.
@@ -25,34 +29,70 @@ const (
 // A heldRequest is a client's fencing request that waits for the DC's CIB to be current.
 type heldRequest struct {
 	fencing.Request
-	until       time.Duration
-	hasCaughtUp bool // the DC has seen all writes that preceded the request
+	needs cib.Version // the configuration that the client's node has seen
+	boot  string      // the target's boot ID when the request arrived
+	until time.Duration
 }
 
-// holdRequest queues a client's request for [fencer.releaseRequests].
-func (f *fencer) holdRequest(req fencing.Request) {
-	if slices.ContainsFunc(f.held, func(h *heldRequest) bool { return h.ID == req.ID }) {
+// onFenceRequest starts a fencing that a client has requested.
+func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
+	if f.Root == nil {
 		return
 	}
-	if len(f.held) >= maxHeldRequests {
-		f.sendOutput(fencing.Refuse(req, "too many fencing requests are waiting; try again", f.Now.Wall))
+	if msg.Client == fencing.Controller && f.Options.Bool("maintenance-mode") {
+		// Ignore a node's request for its own fencing in maintenance mode. The node has not seen maintenance mode
+		// begin, for example because its CIB daemon is down. Its controller will exit on its own.
+		f.Log(step.Warn, "ignoring a node's request to be fenced because the cluster is in maintenance mode", "target", msg.Target)
 		return
 	}
-	h := &heldRequest{Request: req, until: f.Now.Mono + maxRequestHold}
-	f.held = append(f.held, h)
-	f.writer.catchUp(func() { h.hasCaughtUp = true })
+	timeout := msg.Timeout
+	if timeout <= 0 {
+		timeout = f.Options.Duration("stonith-timeout")
+	}
+	req := fencing.Request{
+		ID: msg.ID, Target: msg.Target, Action: msg.Action, Client: msg.Client, Origin: msg.Origin, Timeout: timeout,
+		Delay: max(msg.Delay, 0), NoDelay: msg.Delay < 0,
+	}
+	f.admitRequest(req, cib.Version{AdminEpoch: msg.AdminEpoch, Epoch: msg.Epoch})
+}
+
+// admitRequest starts, holds or refuses a client's request.
+func (f *fencer) admitRequest(req fencing.Request, needs cib.Version) {
+	hasSameTarget := func(h heldRequest) bool { return strings.EqualFold(h.Target, req.Target) }
+	switch {
+	case slices.ContainsFunc(f.held, func(h heldRequest) bool { return h.ID == req.ID }):
+	case f.hasBegun(req.ID), req.Client == fencing.Controller: // A node that asks to be fenced is about to exit.
+		f.startFencing(req)
+	case req.Action == "on" && slices.ContainsFunc(f.held, hasSameTarget):
+		f.refuse(req, "the node is being fenced")
+	case req.Action == "on": // A delayed unfencing could undo a later fencing.
+		f.startFencing(req)
+	case len(f.held) >= maxHeldRequests:
+		f.refuse(req, "too many fencing requests are waiting; try again")
+	default:
+		h := heldRequest{Request: req, needs: needs, until: f.Now.Mono + maxRequestHold}
+		if n := f.Peers.ByName(req.Target); n != nil {
+			h.boot = f.Record(n).Boot()
+		}
+		f.held = append(f.held, h)
+		f.releaseRequests()
+	}
 }
 
 // releaseRequests starts or refuses the held requests that have waited long enough, in the order of their arrival.
 func (f *fencer) releaseRequests() {
 	for ; len(f.held) > 0; f.held = f.held[1:] {
-		isCurrent := !f.Stale && !f.CIBCheck.Pending && !f.DistrustsCIB()
-		switch h := f.held[0]; {
-		case h.hasCaughtUp && isCurrent, f.hasBegun(h.ID):
+		h := f.held[0]
+		n := f.Peers.ByName(h.Target)
+		switch {
+		case f.hasBegun(h.ID), h.Action == "reboot" && f.coordinator.TakesDown(h.Target):
+			f.startFencing(h.Request) // The request shares the result of a running operation.
+		case h.Action == "reboot" && n != nil && f.Record(n).Outlived(h.boot):
+			f.refuse(h.Request, h.Target+" has restarted since the request, and no device confirmed the fencing")
+		case !f.Stale && !f.DistrustsCIB() && f.Version.Compare(h.needs) >= 0:
 			f.startFencing(h.Request)
 		case f.Now.Mono >= h.until:
-			why := "the CIB of " + f.Cfg.Name + " may be outdated: make sure that cibd runs on all nodes in the ring, and try again"
-			f.sendOutput(fencing.Refuse(h.Request, why, f.Now.Wall))
+			f.refuse(h.Request, "the CIB of "+f.Cfg.Name+" may be outdated: make sure that cibd runs on all nodes in the ring, and try again")
 		default:
 			f.Emit(step.SetTimer{Name: timerRequests, At: h.until})
 			return
@@ -60,18 +100,11 @@ func (f *fencer) releaseRequests() {
 	}
 }
 
+func (f *fencer) refuse(req fencing.Request, why string) {
+	f.sendOutput(fencing.Refuse(req, why, f.Now.Wall))
+}
+
 // hasBegun reports whether this DC or an earlier one has started the request with the given ID.
 func (f *fencer) hasBegun(id string) bool {
 	return f.Fences.HasResult(id) || slices.ContainsFunc(f.Fences.Announced(), func(e fencing.Event) bool { return e.ID == id })
-}
-
-// catchUp calls a function once the local copy of the CIB shows all writes that have been acknowledged so far. It does
-// not call the function if the CIB refuses a write.
-func (w *writer) catchUp(then func()) {
-	req := cib.Request{Op: cib.OpModify, Section: "status", Data: []byte("<status/>")}
-	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
-		if err == nil || cib.OutcomeOf(err) == cib.OutcomeMade {
-			w.whenSeen(v, then)
-		}
-	}
 }

@@ -178,6 +178,9 @@ type Shutdown struct{ To messaging.NodeID }
 type FenceRequest struct {
 	ID, Target, Action, Client, Origin string
 	Timeout, Delay                     time.Duration
+	// AdminEpoch and Epoch give the version of the sender's CIB. Releases up to 70c3bf3 neither set nor read them.
+	AdminEpoch uint64 `codec:",omitempty"`
+	Epoch      uint64 `codec:",omitempty"`
 }
 
 // A FenceRun orders a node to run a fence device.

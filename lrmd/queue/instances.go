@@ -48,7 +48,7 @@ func (c *Core) checkProbe(res lrmd.Result) lrmd.Result {
 }
 
 // isFailureCleanedUp reports whether a probe or stop of a resource has failed, and its history has been erased since.
-// The scheduler also repeats a probe whose failure has expired, but no administrator vouches for that one.
+// The scheduler also repeats a probe whose failure has expired, but no administrator has checked the node then.
 func (c *Core) isFailureCleanedUp(resource string) bool {
 	probe, hasProbe := c.history[Key{Resource: resource, Action: "monitor"}]
 	wasBelieved := hasProbe && isUnchecked(probe)

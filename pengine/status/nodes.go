@@ -73,7 +73,7 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	}
 }
 
-// completeNodeAttrs gives the built-in attributes to the remote and guest nodes that have no entry in the CIB yet.
+// completeNodeAttrs adds the built-in attributes to the remote and guest nodes that have no entry in the CIB yet.
 // Otherwise, the first plan would ignore rules such as a ban from a whole site.
 func (c *Cluster) completeNodeAttrs() {
 	for _, n := range c.Nodes {
