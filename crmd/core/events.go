@@ -136,6 +136,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	c.learnAbsentNodes()
 	c.warnIfNoFencing()
 	c.requestAgentMetadata()
+	c.announceFenceConfig()
 	c.node.Configured()
 	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
@@ -167,6 +168,7 @@ func (c *Core) onCIBChanged(ev step.CIBChanged) {
 		c.learnAbsentNodes()
 		c.warnIfNoFencing()
 		c.requestAgentMetadata()
+		c.announceFenceConfig()
 		c.node.Configured()
 		c.updateRollbackTimer(true)
 	}

@@ -77,6 +77,7 @@ func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	c.node.NoteReturningMembers(cc)
 	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	v.Speakers.Members(cc.Members)
+	v.FenceConfig.KeepOnly(cc.Members)
 	for _, l := range cc.Left {
 		c.onMemberLeft(l)
 	}

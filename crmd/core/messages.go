@@ -36,6 +36,8 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending {
 			c.onFenceEvent(from, fencing.Event(*m.FenceEvent))
 		}
+	case m.FenceConfig != nil:
+		c.onFenceConfig(from, m.FenceConfig)
 	case m.FenceHistory != nil:
 		c.onFenceHistory(from, m.FenceHistory)
 	case m.FenceForget != nil:

@@ -26,6 +26,7 @@ func newFencer(c *view.Cluster) *fencer {
 	f.coordinator.Observe = f.describeTarget
 	f.coordinator.Standing = f.standing
 	f.coordinator.DevicesOn = f.Devices
+	f.coordinator.IsOutdated = f.LacksFenceConfig
 	f.coordinator.LevelsOf = func(target string) ([][]fencing.Device, bool) {
 		return f.levelsFor("off", target), f.Root != nil
 	}

@@ -89,7 +89,7 @@ func (f *fencer) releaseRequests() {
 			f.startFencing(h.Request) // The request shares the result of a running operation.
 		case h.Action == "reboot" && n != nil && f.Record(n).Outlived(h.boot):
 			f.refuse(h.Request, h.Target+" has restarted since the request, and no device confirmed the fencing")
-		case !f.Stale && !f.DistrustsCIB() && f.Version.Compare(h.needs) >= 0:
+		case !f.Stale && !f.DistrustsCIB() && !f.LacksFenceConfig() && f.Version.Compare(h.needs) >= 0:
 			f.startFencing(h.Request)
 		case f.Now.Mono >= h.until:
 			f.refuse(h.Request, "the CIB of "+f.Cfg.Name+" may be outdated: make sure that cibd runs on all nodes in the ring, and try again")

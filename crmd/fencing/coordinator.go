@@ -105,6 +105,8 @@ type Coordinator struct {
 	DevicesOn func(node string) []Device
 	// LevelsOf, if set, returns the levels that are now configured for a target, and whether the configuration is known.
 	LevelsOf func(target string) (levels [][]Device, known bool)
+	// IsOutdated, if set, reports whether the devices or levels have changed in a way that LevelsOf does not show yet.
+	IsOutdated func() bool
 
 	log   *Log
 	ops   map[string]*op
@@ -254,6 +256,9 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
+		if held := c.holdIfOutdated(m, o); held {
+			return
+		}
 		if changed := c.updateLevel(o) || c.updateDevices(o); changed {
 			continue
 		}
@@ -373,7 +378,10 @@ func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 		for _, other := range c.sortedOps() {
 			// Another operation that is waiting for the same device would probably time out too, so let it try its
 			// next level first. The exception is a step that restores power, because no other device can do that.
-			if other.waits && other.levels[0].currentStep().device.ID == o.device && !other.levels[0].currentStep().lenient {
+			if !other.waits {
+				continue
+			}
+			if st := other.levels[0].currentStep(); st != nil && st.device.ID == o.device && !st.lenient {
 				other.postponeLevel()
 			}
 		}

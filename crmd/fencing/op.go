@@ -66,6 +66,8 @@ type op struct {
 	waits     bool      // the operation is waiting for a busy device, or for another action on its target
 	deadline  time.Duration
 	recheckAt time.Duration // when an operation that waits for an "on" action is resumed, or 0
+	// heldUntil is when an operation that waits for the current configuration fails. It is 0 if there is no such wait.
+	heldUntil time.Duration
 	lastWhy   string
 	cause     Cause // the cause of the failure that lastWhy describes
 }

@@ -4,14 +4,37 @@
 package fencing
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 )
 
 // An operation gets its levels when it begins, but each device runs with its current parameters. If the topology
 // changes in between, an old level could switch off only one of two power supplies and still count as a success.
+
+// maxConfigWait limits how long an operation waits for the current configuration. It is longer than the time after
+// which a DC hands over its role, or its hung CIB daemon is restarted.
+const maxConfigWait = 20 * time.Second
+
+// holdIfOutdated keeps a fencing from running a device or succeeding while the configuration is known to be outdated.
+// It reports whether it has done so. Steps that restore the power are not held.
+func (c *Coordinator) holdIfOutdated(m callContext, o *op) bool {
+	st := o.levels[0].currentStep()
+	if c.IsOutdated == nil || !c.IsOutdated() || o.req.Action == "on" || st != nil && st.lenient {
+		o.heldUntil = 0
+		return false
+	}
+	o.heldUntil = cmp.Or(o.heldUntil, m.now+maxConfigWait)
+	if m.now >= o.heldUntil {
+		c.finish(m, o, "the fence devices have changed, and the DC has not received the change; check its cibd")
+		return true
+	}
+	o.waits, o.recheckAt = true, m.now+recheckInterval
+	return true
+}
 
 // updateLevel compares the current level of a fencing with the configuration, and reports whether it has changed the
 // operation. If the configuration has added devices to the level, the level begins again with all of them. If the

@@ -100,3 +100,30 @@ func TestOnlyDeviceRunsAgainIfItsOutletIsCorrected(t *testing.T) {
 		t.Errorf("the device switched the outlets %q, want 4 and then 2", text)
 	}
 }
+
+func TestFencingWaitsWhileConfigurationIsOutdated(t *testing.T) {
+	a, b := Device{ID: "a"}, Device{ID: "b"}
+	for title, arrives := range map[string]bool{"the change arrives": true, "the change stays away": false} {
+		levels, runners, isOutdated := [][]Device{{a}}, []Runner{{Name: "n1"}}, false
+		c := new(Log).Coordinator(func() string { return "run" })
+		c.LevelsOf = func(string) ([][]Device, bool) { return levels, true }
+		c.IsOutdated = func() bool { return isOutdated }
+		c.Start(0, time.Time{}, Request{ID: "op", Target: "n2", Action: "off", Timeout: time.Minute}, levels, runners)
+		isOutdated = true
+		if out := c.Answered(0, time.Time{}, Answer{ID: "run", OK: true}, runners); len(out.Events)+len(out.Runs) > 0 {
+			t.Fatalf("%s: the operation continued with an outdated level: %+v", title, out)
+		}
+		if _, ok := c.Deadline(); !ok {
+			t.Fatalf("%s: the wait has no deadline", title)
+		}
+		if arrives {
+			levels, isOutdated = [][]Device{{a, b}}, false
+		}
+		out := c.Tick(maxConfigWait, time.Time{}, runners)
+		continues := len(out.Runs) == 1 && len(out.Events) == 0
+		fails := len(out.Runs) == 0 && len(out.Events) == 1 && out.Events[0].State == StateFailed
+		if continues != arrives || fails == arrives {
+			t.Errorf("%s: got %+v", title, out)
+		}
+	}
+}

@@ -133,6 +133,11 @@ func Postpone(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{e}}
 }
 
+// IsReboot reports whether an operation is a pending reboot. Its "on" actions only restore the power.
+func (l *Log) IsReboot(op string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "reboot" })
+}
+
 // NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
 // itself requested the unfencing.
 //

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -119,6 +120,9 @@ func (l *Node) runDelayed() {
 		if why == "" && run.Delay > 0 && l.Now.Mono >= d.due && !l.isConnected() {
 			why = l.name + " has lost its messaging daemon, and cannot tell whether the fencing is still needed"
 		}
+		if why == "" && l.Now.Mono >= d.due { // Until then, the change may still arrive.
+			why = l.whyMissedChange(run)
+		}
 		switch keyErr := l.checkKeyOfRun(d.action); {
 		case why != "":
 			l.Log(step.Warn, "canceled a fencing action before running the fence device",
@@ -152,7 +156,7 @@ func (l *Node) runDelayed() {
 
 // RecheckFence returns an error if a fencing order has become invalid since this node began to execute it.
 func (l *Node) RecheckFence(a step.RunFence) error {
-	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a)); why != "" {
+	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a), l.whyMissedChange(&a.Run)); why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
 	}
 	return l.checkKeyOfRun(a)
@@ -188,6 +192,16 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
 
+// whyMissedChange returns a reason to distrust a fencing if the devices or levels have changed since the DC ordered it,
+// and this node has not received that change. The node cannot tell whether the change concerns the order's device.
+func (l *Node) whyMissedChange(run *wire.FenceRun) string {
+	isFencing := run.ID != "" && run.Action != "on"
+	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
+		return ""
+	}
+	return "the fence devices have changed, and " + l.name + " has not received the change"
+}
+
 // A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old
 // parameters, the device could grant access to the wrong disk, and the target would still count as unfenced.
 type deferredRun struct {
@@ -200,8 +214,11 @@ const maxDeferredRuns = 256
 
 // deferUntilConfigured queues an unfencing order if it needs a newer CIB than this node has. It
 // reports whether the order must wait. If the device never starts, the DC times the order out.
+//
+// The "on" that completes a reboot does not wait, because recovery depends on it. Like an "off", it is refused if its
+// digest shows that the device has changed.
 func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
-	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) {
+	if f.Action != "on" || f.To != l.Cfg.Self || l.hasConfigurationOf(f) || f.Digest != "" && l.Fences.IsReboot(f.Op) {
 		return false
 	}
 	if len(l.early) < maxDeferredRuns {
@@ -239,6 +256,9 @@ func (l *Node) FenceRan(id, op string, err error) {
 	if err == nil && l.Root != nil && slices.ContainsFunc(l.Devices(l.Cfg.Name), isEdited) {
 		// The edit may have corrected the outlet. A later DC would not know which parameters the agent had.
 		err = errors.New("device " + a.Device.ID + " was changed while its agent ran")
+	}
+	if why := l.whyMissedChange(&a.Run); err == nil && why != "" {
+		err = errors.New(why)
 	}
 	ran.OK = err == nil
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/fenceconfig"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -127,6 +128,8 @@ type Cluster struct {
 	Fences *fencing.Log
 	// FenceAgents caches the metadata of the fence agents on this node.
 	FenceAgents fencing.Agents
+	// FenceConfig tracks the changes of the fencing configuration that other controllers have seen.
+	FenceConfig fenceconfig.Tracker
 
 	out         []step.Action
 	token       step.Token

@@ -59,3 +59,7 @@ func (c *Cluster) needsMajority() bool {
 	return 2*members > len(c.Quorum.Nodes) && c.Options.Text("no-quorum-policy") != "ignore" &&
 		!slices.Contains(c.Quorum.Flags, "2Node") && !slices.Contains(c.Quorum.Flags, "Qdevice")
 }
+
+// LacksFenceConfig reports whether another controller has seen a change of the fence devices or levels that this
+// node's copy of the CIB lacks.
+func (c *Cluster) LacksFenceConfig() bool { return c.FenceConfig.ChangedAfter(c.Version) }

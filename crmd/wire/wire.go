@@ -57,6 +57,7 @@ type Message struct {
 	Outage       *Outage       `codec:"outage,omitempty" since:"3"`
 	FenceRecall  *FenceRecall  `codec:"fence_recall,omitempty" since:"3"`
 	Management   *Management   `codec:"management,omitempty" since:"3"`
+	FenceConfig  *FenceConfig  `codec:"fence_config,omitempty" since:"3"`
 }
 
 // CurrentNameSince is the first protocol version in which a vote carries the sender's node name from its current
@@ -68,6 +69,9 @@ const RecallSince = 3
 
 // OutageSince is the first version that has [Outage] and [Management].
 const OutageSince = 3
+
+// FenceConfigSince is the first version that has [FenceConfig].
+const FenceConfigSince = 3
 
 // RecordsSince is the first version whose controllers keep and check self-fencing records. Such a record is a node
 // attribute which states that the node resets itself through a watchdog or SBD.
@@ -215,6 +219,10 @@ type FenceRecall struct {
 	ID  string // the ID of the run
 	Why string
 }
+
+// A FenceConfig announces the CIB version in which the sender has seen the fence devices or levels change. It tells a
+// controller whose CIB daemon is down or hung that its copy is outdated.
+type FenceConfig struct{ AdminEpoch, Epoch uint64 }
 
 // A FenceRan is the result of a FenceRun.
 type FenceRan struct {

@@ -13,11 +13,17 @@ import (
 // clusterWithSeparateCIBs starts three nodes whose CIB daemons have their own supervisors. Node1 is the DC.
 func clusterWithSeparateCIBs(t *testing.T, config string) *cluster {
 	t.Helper()
-	c := newCluster(t, 3)
-	for n := 1; n <= 3; n++ {
+	return clusterWithSeparateCIBsOf(t, 3, config)
+}
+
+// clusterWithSeparateCIBsOf is like [clusterWithSeparateCIBs] for up to five nodes.
+func clusterWithSeparateCIBsOf(t *testing.T, size int, config string) *cluster {
+	t.Helper()
+	c := newCluster(t, size)
+	for n := 1; n <= size; n++ {
 		c.write(name(n)+"/usr/sbin/fence_outlets", 0o755, strings.ReplaceAll(outletAgent, "@DIR@", c.dir))
 		c.startWithSeparateDaemon(n, "cibd")
-		c.awaitOnline([]int{1, 2, 3}[:n]...)
+		c.awaitOnline([]int{1, 2, 3, 4, 5}[:n]...)
 	}
 	c.loadConfig(1, config)
 	c.awaitIdle(1)

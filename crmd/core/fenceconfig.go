@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/messaging"
+)
+
+// announceFenceConfig tells the other controllers if the fence devices or levels have just changed. The package
+// crmd/internal/fenceconfig explains why.
+func (c *Core) announceFenceConfig() {
+	v := c.view
+	hasChanged := v.FenceConfig.Observe(v.Root, v.Version)
+	if hasChanged && len(v.Members) > 1 && v.Speakers.Version() >= wire.FenceConfigSince {
+		v.Send(&wire.Message{FenceConfig: &wire.FenceConfig{AdminEpoch: v.Version.AdminEpoch, Epoch: v.Version.Epoch}})
+	}
+}
+
+func (c *Core) onFenceConfig(from messaging.MemberID, m *wire.FenceConfig) {
+	if v := c.view; from != v.Member {
+		v.FenceConfig.Announced(from, cib.Version{AdminEpoch: m.AdminEpoch, Epoch: m.Epoch}, v.Version)
+	}
+}
