@@ -6,6 +6,7 @@ package stonith
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -182,8 +183,10 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	switch o.verb {
 	case "fence":
+		o.warnIfNoQuorum(ctx, io, c)
 		return o.fence(ctx, c, "off")
 	case "reboot":
+		o.warnIfNoQuorum(ctx, io, c)
 		return o.fence(ctx, c, "reboot")
 	case "unfence":
 		return o.fence(ctx, c, "on")
@@ -201,6 +204,15 @@ func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controll
 		return o.showLastFenced(ctx, io, c)
 	}
 	return o.showHistory(ctx, io, c)
+}
+
+// warnIfNoQuorum warns that a partition without quorum fences with its own copy of the configuration. It cannot know
+// whether the majority has changed an outlet since. The request is not refused, because an administrator may need it.
+func (o *options) warnIfNoQuorum(ctx context.Context, io *cli.IO, c crmd.Controller) {
+	if st, err := c.Status(ctx); err == nil && !st.Quorate && !o.quiet && o.as != "xml" {
+		_, _ = fmt.Fprintf(io.Stderr, "stonith_admin: warning: this partition has no quorum, so its fence devices "+
+			"may be outdated. Check that %s is really down afterward\n", quote.Line(o.arg))
+	}
 }
 
 // fence asks the cluster to fence a node, and converts a failure to a message and an exit code.
