@@ -54,7 +54,8 @@ func TestWatchdogKeepsItsTimeoutAcrossALossOfTheDeviceVote(t *testing.T) {
 }
 
 // A node has lost both its peer and the quorum device. An administrator disables watchdog fencing and sets
-// no-quorum-policy=ignore. The node must then start all resources without being reset.
+// no-quorum-policy=ignore. The peer would still rely on the node's watchdog, so the node must start nothing until
+// fencing is disabled too. It must then start all resources without being reset.
 func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
 	c := newDevicePair(t, watchdogConfig())
 	c.crash(1)
@@ -64,6 +65,11 @@ func TestIdleNodeWithoutQuorumDisarmsItsWatchdogToRunAlone(t *testing.T) {
 	c.runFor(10 * time.Second)
 	c.nodes[0].changeOption("stonith-watchdog-timeout", "0")
 	c.nodes[0].changeOption("no-quorum-policy", "ignore")
+	c.runFor(time.Minute)
+	if node := c.runningOn("r0"); node != "" {
+		c.fatalf("r0 runs on %s without a watchdog", node)
+	}
+	c.modify("crm_config", `<cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set>`)
 	if c.runFor(time.Minute); c.resets > 0 || !c.allRunning() {
 		c.fatalf("%d resets; all resources run: %t", c.resets, c.allRunning())
 	}

@@ -30,7 +30,7 @@ func (l *Node) ShowRefusal() {
 	if l.Root == nil || l.joined == 0 {
 		return
 	}
-	if l.Quorum.Quorate && l.records.inUse {
+	if !l.lacksQuorum() && l.records.inUse {
 		why = l.whyNotProtected()
 	}
 	shown := l.Seen.Attr(l.uuid, crmd.AttrStartsRefused)

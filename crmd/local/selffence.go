@@ -80,7 +80,7 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		}
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
-	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveDeviceRival():
+	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveUninformedRival():
 		// Keep the watchdog armed or the SBD disks watched. Another partition may not have seen the retraction, and may
 		// still rely on this node to fence itself.
 	case l.lease.from <= last.endedAt:
@@ -128,16 +128,22 @@ func (l *Node) writeRecord(key recordKey, value string) {
 //
 // With quorum, the node refuses starts while the other nodes rely on a self-fencing method that does not work here.
 // Without quorum, that check is skipped, because the node could not retract its self-fencing records. The node then
-// leaves the decision to no-quorum-policy, except that it refuses starts in two cases:
+// leaves the decision to no-quorum-policy, except that it refuses starts in three cases:
 //
 //   - The node's watchdog is armed or is going to be armed.
+//   - The policy is "ignore", fencing is enabled, and the other nodes expect this node's watchdog to be armed. If they
+//     get quorum without this node, they consider it fenced after a wait.
 //   - The policy is "ignore", and the other nodes expect this node to watch the SBD disks, but it does not. The node
 //     could then start every resource, and a poison pill would not stop it.
 func (l *Node) whyNotProtected() string {
-	sbdIgnoresQuorum := l.usesSBDFencing() && l.mailbox.addressed && l.Options.Text("no-quorum-policy") == "ignore"
+	ignoresQuorum := l.Options.Text("no-quorum-policy") == "ignore"
+	sbdIgnoresQuorum := ignoresQuorum && l.usesSBDFencing() && l.mailbox.addressed
 	switch {
 	case !l.Quorum.Quorate && (l.watchdog.armed > 0 || l.wantedTimeout() > 0 && !l.watchdog.hasFailed()):
 		return l.name + " uses watchdog fencing and has no quorum"
+	case !l.Quorum.Quorate && ignoresQuorum && l.Options.Bool("stonith-enabled") && l.isReliedOn(byWatchdog):
+		return "the absent nodes rely on the watchdog of " + l.name + ", which cannot work without quorum: " +
+			"if they are off and will stay off, set stonith-enabled=false"
 	case !l.Quorum.Quorate && !sbdIgnoresQuorum:
 	case l.Quorum.Quorate && !l.isArmed() && l.isReliedOn(byWatchdog):
 		return "the other nodes rely on the watchdog of " + l.name + ", which is not armed"

@@ -138,10 +138,10 @@ func (l *Node) isArmed() bool {
 // The record is retracted before the watchdog's timeout is changed, because the watchdog ends up disarmed if it
 // rejects the new timeout. In two cases, the node keeps both the record and the old timeout, so that it can still be
 // fenced: while it is being fenced, and while another partition could miss the retraction (see
-// [Node.mayHaveDeviceRival]).
+// [Node.mayHaveUninformedRival]).
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
-	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveDeviceRival()
+	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival()
 	switch {
 	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted

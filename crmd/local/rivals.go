@@ -11,10 +11,39 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
+// mayHaveUninformedRival reports whether nodes that have missed this node's latest CIB writes could get quorum without
+// it. If so, this node must remain able to reset itself even after it has retracted its self-fencing record (see
+// selffence.go). Those nodes might never see the retraction, and would still expect the reset.
+func (l *Node) mayHaveUninformedRival() bool { return l.mayHaveDeviceRival() || l.mayHaveVotingRival() }
+
+// mayHaveVotingRival reports whether this node's quorum depends on ring members that receive no CIB writes, for example
+// because their Pacemaker daemons are stopped. Together with the absent nodes, they could have quorum later.
+//
+// The result is false for a node that is leaving with active resources. Otherwise the last node would be reset whenever
+// those daemons are stopped on one node after another in maintenance mode. It is also false with two_node, where any
+// node can have quorum; see [Node.mayHaveSBDRival].
+func (l *Node) mayHaveVotingRival() bool {
+	q := &l.Quorum
+	var informed uint32 // the votes that the other partition cannot get
+	hasUninformedMember := false
+	for _, n := range q.Nodes {
+		switch p := l.Peers.Find(n.ID); {
+		case !n.Member:
+		case n.ID == l.Cfg.Self, p != nil && p.Online() && !l.Record(p).VitalOutage:
+			informed += n.Votes
+		default:
+			hasUninformedMember = true
+		}
+	}
+	if !hasUninformedMember || slices.Contains(q.Flags, "2Node") || l.isDetaching() {
+		return false
+	}
+	mayWinTie := slices.Contains(q.Flags, "AutoTieBreaker") && q.ExpectedVotes >= 2*informed
+	return mayWinTie || q.ExpectedVotes >= q.Quorum+informed
+}
+
 // mayHaveDeviceRival reports whether the quorum device could give quorum to another partition that has missed this
-// node's latest CIB writes. If so, this node must remain able to reset itself even after it has retracted its
-// self-fencing record (see selffence.go). The other partition might not see the retraction, and would still expect
-// the reset.
+// node's latest CIB writes.
 func (l *Node) mayHaveDeviceRival() bool {
 	q := &l.Quorum
 	if !slices.Contains(q.Flags, "Qdevice") {

@@ -1,0 +1,109 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// pacemakerDaemons lists the daemons that "systemctl stop pacemaker" stops.
+const pacemakerDaemons = "cibd,lrmd,pengined,transitiond,crmd"
+
+// watchdogClusterOnLastNode starts a cluster with fake watchdogs and runs the service on its last node. A cluster of
+// two nodes uses node1 as its tie-breaker, as two-nodes.md describes.
+func watchdogClusterOnLastNode(t *testing.T, bin string, size int, properties string) *cluster {
+	c := newCluster(t, size)
+	c.bin = bin
+	var nodes []int
+	for n := 1; n <= size; n++ {
+		conf := name(n) + "/etc/corosync/corosync.conf"
+		c.write(conf, 0o644, strings.Replace(c.read(conf), "two_node: 1", "auto_tie_breaker: 1\nauto_tie_breaker_node: 1", 1))
+		c.startDaemons(n, "messagingd")
+		c.startDaemons(n, pacemakerDaemons)
+		nodes = append(nodes, n)
+	}
+	c.awaitOnline(nodes...)
+	c.loadConfig(1, "property stonith-watchdog-timeout=10s "+properties+"\n"+service+"\nlocation home svc 100: "+name(size))
+	c.awaitService(size)
+	for _, n := range nodes {
+		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
+	}
+	c.awaitIdle(1)
+	return c
+}
+
+func (c *cluster) cutOffFromPeers(node int) {
+	c.dropPackets(fmt.Sprintf("ip saddr 127.0.0.1%d ip daddr != 127.0.0.1%[1]d drop; ip daddr 127.0.0.1%[1]d ip saddr != 127.0.0.1%[1]d", node))
+}
+
+// checkTakeoverFollowsReset waits until another node takes the service over from the given node, and fails if the
+// service then runs twice. It powers the given node off as soon as its watchdog is due.
+func (c *cluster) checkTakeoverFollowsReset(node int) {
+	wasReset := false
+	for began := time.Now(); time.Since(began) < limit; c.pause(50 * time.Millisecond) {
+		if !wasReset && strings.Contains(c.read(name(node)+".log"), resetMessage) {
+			wasReset = true
+			c.powerOff(node)
+		}
+		switch active := c.activeNodes(); {
+		case len(active) > 1:
+			c.t.Fatalf("the service runs on %v after %v\n%s", active, time.Since(began).Round(time.Second),
+				c.run(1, "stonith_admin --history *"))
+		case len(active) == 1 && !strings.Contains(active[0], name(node)):
+			return
+		}
+	}
+	c.t.Log("no node has taken the service over")
+}
+
+// The watchdog timeout is raised while the other nodes run only their messaging daemons. Those nodes later get quorum
+// without the service's node, and wait for the old timeout. The service's node must be reset by then.
+func TestWatchdogKeepsItsTimeoutWhileStoppedPeersCanGetQuorum(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
+		for kind, timeout := range map[string]string{"control": "10s", "scenario": "120s"} {
+			t.Run(title+"/"+kind, func(t *testing.T) {
+				c := watchdogClusterOnLastNode(t, bin, size, "no-quorum-policy=freeze")
+				for n := 1; n < size; n++ {
+					c.signal(n, pacemakerDaemons, syscall.SIGTERM)
+				}
+				c.run(size, "crm_attribute -n stonith-watchdog-timeout -v "+timeout)
+				c.pause(5 * time.Second)
+				c.cutOffFromPeers(size)
+				for n := 1; n < size; n++ {
+					c.startDaemons(n, pacemakerDaemons)
+				}
+				c.checkTakeoverFollowsReset(size)
+			})
+		}
+	}
+}
+
+// Two of three nodes are shut down, and the administrator sets no-quorum-policy=ignore to run the service on the last
+// one. The other two nodes then start, but cannot reach it. They must not count it as fenced by its watchdog.
+func TestNodeThatIgnoresQuorumIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	for _, kind := range []string{"control", "scenario"} {
+		t.Run(kind, func(t *testing.T) {
+			c := watchdogClusterOnLastNode(t, bin, 3, "")
+			for n := 1; n <= 2; n++ {
+				c.signal(n, pacemakerDaemons, syscall.SIGTERM)
+				c.signal(n, "messagingd", syscall.SIGTERM)
+			}
+			c.awaitText("actions.log", "stop")
+			c.awaitIdle(3)
+			if kind == "scenario" {
+				c.run(3, "crm_attribute -n no-quorum-policy -v ignore")
+				c.awaitOutput(3, "crm_mon -1", "the absent nodes rely on the watchdog of node3")
+			}
+			c.cutOffFromPeers(3)
+			c.start(1, 2)
+			c.checkTakeoverFollowsReset(3)
+		})
+	}
+}
