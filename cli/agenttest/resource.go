@@ -36,7 +36,8 @@ func (t *testRun) testResourceAgent(ctx context.Context) error {
 	case err != nil:
 		return exit.Errorf(exit.Unsafe, "cannot check whether the cluster already runs this service: %s", cibsource.Words(err))
 	case id != "":
-		return exit.Errorf(exit.Unsafe, "the cluster already runs this service as %s, so the test would start it twice: run crm resource stop %[1]s, or test with other parameters", id)
+		return exit.Errorf(exit.Unsafe, "the cluster already runs this service as %s, "+
+			"so the test would start it twice: run crm resource stop %[1]s, or test with other parameters", id)
 	}
 	found := t.runStep(ctx, probe)
 	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {

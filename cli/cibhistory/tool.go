@@ -168,7 +168,8 @@ func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Vers
 			}
 		}
 		if diff == nil {
-			c.io.Printf("Nothing to undo: the change that produced version %d.%d is no longer in effect\n", version.AdminEpoch, version.Epoch)
+			c.io.Printf("Nothing to undo: the change that produced version %d.%d is no longer in effect\n",
+				version.AdminEpoch, version.Epoch)
 			return nil
 		}
 		if c.dry {

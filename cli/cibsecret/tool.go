@@ -221,7 +221,8 @@ func (c *invocation) unstash(ctx context.Context) error {
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to unstash for resource %s parameter %s: %w", c.key.Resource, c.key.Param, err)
 	}
 	if c.configuredValue(ctx) != secret.Placeholder {
-		c.io.Printf("WARNING: resource %s parameter %s not set as secret, but we have local value so proceeding anyway\n", c.key.Resource, c.key.Param)
+		c.io.Printf("WARNING: resource %s parameter %s not set as secret, "+
+			"but we have local value so proceeding anyway\n", c.key.Resource, c.key.Param)
 	}
 	return c.removeSecret(ctx, "-p", c.key.Param, "-v", value)
 }

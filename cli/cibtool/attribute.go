@@ -97,7 +97,11 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.oldQuiet, "old-quiet", "Q", false, "")
 	fs.StringVarP(&f.old, "inhibit-policy-engine", "!", "", "")
 	fs.Lookup("inhibit-policy-engine").NoOptDefVal = "true"
-	for _, hidden := range []string{"attr-name", "attr-value", "attr-id", "delete-attr", "get-value", "node-uname", "old-quiet", "inhibit-policy-engine"} {
+	hiddenFlags := []string{
+		"attr-name", "attr-value", "attr-id", "delete-attr", "get-value", "node-uname", "old-quiet",
+		"inhibit-policy-engine",
+	}
+	for _, hidden := range hiddenFlags {
 		_ = fs.MarkHidden(hidden)
 	}
 }

@@ -178,7 +178,8 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	if err != nil {
 		return fmt.Errorf("cannot apply the converted CIB to the running cluster: %w; it is safe to try again", err)
 	}
-	c.io.Printf("Applied; the cluster has the new CIB. Run the same command on the other nodes, then run corosync-cfgtool -R on one node.\n")
+	c.io.Printf("Applied; the cluster has the new CIB. " +
+		"Run the same command on the other nodes, then run corosync-cfgtool -R on one node.\n")
 	return nil
 }
 

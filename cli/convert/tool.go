@@ -92,7 +92,8 @@ func (c *conversion) run(ctx context.Context) error {
 		return c.install(ctx, p, ring)
 	}
 	if c.out == "" {
-		c.io.Printf("\n==> corosync.conf <==\n%s\n==> cib.xml <==\n%s\nNothing was changed; use --apply to install this configuration.\n", ring, document.Format(cib))
+		c.io.Printf("\n==> corosync.conf <==\n%s\n==> cib.xml <==\n%s\n"+
+			"Nothing was changed; use --apply to install this configuration.\n", ring, document.Format(cib))
 	}
 	return nil
 }

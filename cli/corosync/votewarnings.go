@@ -28,7 +28,8 @@ func (q *quorumtool) warnOfLowExpectedVotes(before messaging.QuorumView) {
 func (q *quorumtool) warnOfChangedVotes(before messaging.QuorumView) {
 	for _, n := range before.Nodes {
 		if uint32(n.ID) == q.node && (n.Votes != q.votes || !before.Quorate) {
-			q.io.Errorf("Warning: nodes that are absent or restart do not know the changed quorum_votes and can form a second quorate partition. " +
+			q.io.Errorf("Warning: nodes that are absent or restart do not know the changed quorum_votes " +
+				"and can form a second quorate partition. " +
 				"To change the votes safely, edit corosync.conf and reload it while all nodes are present.\n")
 		}
 	}

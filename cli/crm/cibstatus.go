@@ -249,7 +249,10 @@ func injectTicket(root *etree.Element, _ *status.Cluster, args []string) error {
 
 var (
 	// exitNames holds the names of the agent exit codes, indexed by code.
-	exitNames = []string{"success", "generic", "args", "unimplemented", "perm", "installed", "configured", "not_running", "master", "failed_master"}
+	exitNames = []string{
+		"success", "generic", "args", "unimplemented", "perm", "installed", "configured",
+		"not_running", "master", "failed_master",
+	}
 	// opStates holds the names of the op-status values. The first entry is for the value
 	// -1.
 	opStates = []string{"pending", "done", "cancelled", "timeout", "notsupported", "error"}

@@ -54,7 +54,8 @@ func (e *hostCommand) copyFile(ctx context.Context, args []string) error {
 	if err := e.confirmRemote("Replace "+path, nodes); err != nil {
 		return err
 	}
-	if err := remote.Each(nodes, func(_ int, node string) error { return e.Fleet.WriteFile(ctx, node, path, text, info.Mode()) }); err != nil {
+	copyTo := func(_ int, node string) error { return e.Fleet.WriteFile(ctx, node, path, text, info.Mode()) }
+	if err := remote.Each(nodes, copyTo); err != nil {
 		return err
 	}
 	e.sh.info("copied %s to %s", path, strings.Join(nodes, ", "))

@@ -172,7 +172,8 @@ func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode comm
 	force := mode.force || sh.force
 	if mode.replace && !sameConfiguration(conf.Seen(), now) {
 		if !force {
-			return nil, errors.New("the configuration was changed by somebody else in the meantime; run commit without 'replace' to keep both changes")
+			return nil, errors.New("the configuration was changed by somebody else in the meantime; " +
+				"run commit without 'replace' to keep both changes")
 		}
 		conf = config.Between(now, conf.Root())
 	}

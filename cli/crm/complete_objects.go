@@ -34,7 +34,12 @@ func (sh *shell) completeDefinition(ctx context.Context, kind string, args []str
 		}
 	}
 	var found []string
-	switch of, ok := map[string]options.Kind{"property": options.OfCluster, "rsc_defaults": options.OfPrimitive, "op_defaults": options.OfOperation}[kind]; {
+	optionKinds := map[string]options.Kind{
+		"property":     options.OfCluster,
+		"rsc_defaults": options.OfPrimitive,
+		"op_defaults":  options.OfOperation,
+	}
+	switch of, ok := optionKinds[kind]; {
 	case ok:
 		found = optionWords(of, begun)
 	case kind == "primitive" || kind == "rsc_template":

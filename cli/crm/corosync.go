@@ -108,7 +108,9 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 
 // corosyncEditHandler returns a handler that edits corosync.conf. The command takes between minArgs and
 // maxArgs arguments.
-func corosyncEditHandler(usage string, minArgs, maxArgs int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
+func corosyncEditHandler(
+	usage string, minArgs, maxArgs int, edit func(*ringconf.File, []string),
+) func(context.Context, *shell, []string) error {
 	return hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
 		if len(args) < minArgs || len(args) > maxArgs {
 			return errors.New("corosync: expected " + usage)

@@ -134,7 +134,11 @@ func helpFromOtherLevels(args []string) string {
 }
 
 func helpOnOption(name string) string {
-	for _, kind := range []options.Kind{options.OfCluster, options.OfPrimitive, options.OfCollection, options.OfOperation, options.OfDevice} {
+	optionKinds := []options.Kind{
+		options.OfCluster, options.OfPrimitive, options.OfCollection, options.OfOperation,
+		options.OfDevice,
+	}
+	for _, kind := range optionKinds {
 		if o, ok := options.Lookup(kind, name); ok && !o.Generated {
 			return fmt.Sprintf("%s (%s): %s\n", name, typeAndDefault(asParameters([]*options.Option{o})[0]), o.Text)
 		}

@@ -22,7 +22,7 @@ func maintenanceLevel() *level {
 			return sh.runToolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
 		}
 	}
-	return &level{name: "maintenance", short: "put resources or the whole cluster into maintenance mode", commands: withArgumentChecks([]command{
+	commands := withArgumentChecks([]command{
 		{name: "on", usage: "[RESOURCE]", short: "put a resource, or the whole cluster, into maintenance mode", run: toggle("true")},
 		{
 			name:  "off",
@@ -32,7 +32,12 @@ func maintenanceLevel() *level {
 		},
 		{name: "action", usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]", short: "run an action directly, " +
 			"bypassing the cluster: on this node or, with ssh, wherever the resource runs", run: forceAction},
-	})}
+	})
+	return &level{
+		name:     "maintenance",
+		short:    "put resources or the whole cluster into maintenance mode",
+		commands: commands,
+	}
 }
 
 func forceAction(ctx context.Context, sh *shell, args []string) error {

@@ -247,7 +247,9 @@ func showNodes(ctx context.Context, sh *shell, args []string) error {
 }
 
 func fenceNode(ctx context.Context, sh *shell, args []string) error {
-	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
+	const question = "Fencing %s will shut down the node and migrate any resources that are running on it! " +
+		"Do you want to fence it"
+	if (sh.ask != nil || sh.deny) && !sh.confirm(question, args[0]) {
 		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
 	action := "--reboot" // the default; fencing must work even if the CIB cannot be read
@@ -269,7 +271,8 @@ func clearState(ctx context.Context, sh *shell, args []string) error {
 		return errors.New("node.clearstate: expected one node")
 	}
 	n := c.FindNode(args[0])
-	question, call := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down", []string{"stonith_admin", "--confirm", n.Name}
+	question := "This tells the cluster that %s is down. If it is not, data may be lost. Is it down"
+	call := []string{"stonith_admin", "--confirm", n.Name}
 	if n.Online && !n.Unclean {
 		question, call = "%s is online. Clear the failures of its resources", []string{"crm_resource", "--cleanup", "-N", n.Name}
 	}

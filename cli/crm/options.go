@@ -210,7 +210,8 @@ func (sh *shell) terminalHeight() int {
 func (sh *shell) printPaged(ctx context.Context, text string) {
 	pager := cmp.Or(sh.prefs.Get("pager"), sh.io.Env("PAGER"))
 	if rows := sh.terminalHeight(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {
-		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager) //nolint:gosec // the user chose the pager, and the pager handles Ctrl-C itself
+		//nolint:gosec // the user chose the pager, and the pager handles Ctrl-C itself
+		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager)
 		cmd.Env = append([]string{"LESS=R"}, os.Environ()...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(text), sh.io.Stdout, sh.io.Stderr
 		if cmd.Run() == nil {

@@ -20,7 +20,10 @@ import (
 const defaultTraceDir = "/var/lib/heartbeat/trace_ra"
 
 // operationNames are the operations that the cluster runs.
-var operationNames = []string{"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
+var operationNames = []string{
+	"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from",
+	"reload", "reload-agent",
+}
 
 // translateProbe converts the operation name "probe" to its form in the CIB, which is a monitor
 // with interval 0. Other operations are returned unchanged.
@@ -58,7 +61,10 @@ func untraceResource(ctx context.Context, sh *shell, args []string) error {
 // changeOperations parses the arguments RESOURCE [OPERATION [INTERVAL]], calls the change callback for each primitive
 // in the resource, and commits the result. The normal commit checks apply, because changing the parameters of a start
 // operation restarts the resource.
-func (sh *shell) changeOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
+func (sh *shell) changeOperations(
+	ctx context.Context, args []string,
+	change func(conf *config.Config, p *etree.Element, name, interval string) error,
+) error {
 	name, interval := translateProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {
 		return wordErrorf(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))

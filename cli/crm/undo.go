@@ -166,7 +166,8 @@ func (sh *shell) undoUnconfirmed(ctx context.Context, now *etree.Element) error 
 // undoFromHistory reverts a change found in this node's CIB history.
 func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args []string) error {
 	if !sh.isLive() {
-		return errors.New("configure.undo: you are editing a file or a shadow copy, which has no history; only commits of this session can be undone")
+		return errors.New("configure.undo: you are editing a file or a shadow copy, which has no history; " +
+			"only commits of this session can be undone")
 	}
 	changes := disk.Changes(sh.io.Paths.CIBDir())
 	version, err := lastUserChange(now, changes)

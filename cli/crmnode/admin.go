@@ -110,7 +110,8 @@ func commandFailed(err error, waited time.Duration) error {
 	code := exit.Of(err)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return exit.Errorf(exit.Timeout, "error: No reply received from controller before timeout (%dms)\nerror: Command failed: Connection timed out", waited.Milliseconds())
+		return exit.Errorf(exit.Timeout, "error: No reply received from controller before timeout (%dms)\n"+
+			"error: Command failed: Connection timed out", waited.Milliseconds())
 	case code == exit.Disconnect:
 		return exit.Errorf(code, "%s\nerror: Command failed: Connection refused", err.Error())
 	case code == exit.NoInput:

@@ -126,7 +126,8 @@ func (k *invocation) cleanupMessages(r *status.Resource) []string {
 	var out []string
 	for _, p := range primitivesOf(r) {
 		for _, n := range k.c.Nodes {
-			if k.n != nil && n != k.n || !canHaveHistoryOn(p, n) || r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n) {
+			if k.n != nil && n != k.n || !canHaveHistoryOn(p, n) ||
+				r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n) {
 				continue
 			}
 			out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))

@@ -124,8 +124,10 @@ func (k *invocation) banFrom(n *status.Node) error {
 		what = "being promoted"
 	}
 	k.printProgress("WARNING: Creating rsc_location constraint '%s' with a score of -INFINITY for resource %s on %s.\n"+
-		"\tThis will prevent %s from %s on %s until the constraint is removed using the clear option or by editing the CIB with an appropriate tool.\n"+
-		"\tThis will be the case even if %s is the last node in the cluster", id, k.constraintResourceID(), n.Name, k.constraintResourceID(), what, n.Name, n.Name)
+		"\tThis will prevent %s from %s on %s until the constraint is removed using the clear option "+
+		"or by editing the CIB with an appropriate tool.\n"+
+		"\tThis will be the case even if %s is the last node in the cluster",
+		id, k.constraintResourceID(), n.Name, k.constraintResourceID(), what, n.Name, n.Name)
 	return nil
 }
 
@@ -136,7 +138,8 @@ type ruleIDs struct{ rule, node, end string }
 // writeLocation writes the location constraint for a move or a ban, with the requested lifetime.
 func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs) error {
 	if top := k.r.Top(false); isImplicitClone(top) && !top.Parent.Bundle.HasNode(n) {
-		k.reportProblem("WARNING: %s runs inside the containers of %s: to move the containers, specify the bundle instead", k.constraintResourceID(), top.Parent.ID)
+		k.reportProblem("WARNING: %s runs inside the containers of %s: "+
+			"to move the containers, specify the bundle instead", k.constraintResourceID(), top.Parent.ID)
 	}
 	role := "Started"
 	if k.o.promoted {

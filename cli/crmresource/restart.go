@@ -31,7 +31,8 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	}
 	switch {
 	case top.Parent != nil && top.Parent.Bundle != nil:
-		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart the bundle instead, and add --node to restart it on one host only", top.ID, top.Parent.ID)
+		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: "+
+			"restart the bundle instead, and add --node to restart it on one host only", top.ID, top.Parent.ID)
 	case !top.Active(false):
 		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
 	case !top.Is(status.Managed) || hasUnmanagedPart(top, k.n):

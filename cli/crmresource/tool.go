@@ -380,7 +380,8 @@ func cibError(err error) error {
 	case errors.Is(err, ipc.ErrUnavailable):
 		return &exit.ErrorCode{
 			Code: code, Err: err,
-			Msg: "crm_resource: Could not connect to the CIB: Transport endpoint is not connected\nError performing operation: " + code.String(),
+			Msg: "crm_resource: Could not connect to the CIB: Transport endpoint is not connected\n" +
+				"Error performing operation: " + code.String(),
 		}
 	case errors.As(err, &refused):
 		return &exit.ErrorCode{Code: code, Err: err, Msg: "Error performing operation: " + refused.Msg}

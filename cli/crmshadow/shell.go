@@ -68,7 +68,8 @@ func (c *invocation) edit() error {
 	if len(editor) == 0 {
 		return exit.Errorf(exit.NotConfigured, "No value for EDITOR defined")
 	}
-	cmd := exec.Command(editor[0], append(editor[1:], c.file())...) //nolint:gosec,noctx // the user chooses the program and decides when it exits
+	//nolint:gosec,noctx // the user chooses the program and decides when it exits
+	cmd := exec.Command(editor[0], append(editor[1:], c.file())...)
 	return c.runInteractive(cmd, "Could not invoke EDITOR ("+strings.Join(cmd.Args, " ")+")")
 }
 

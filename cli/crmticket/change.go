@@ -90,7 +90,8 @@ func (w *ticketChanges) grants() bool {
 func (c *invocation) modifyTicket(ctx context.Context) error {
 	if !c.force && c.state.needsForce() {
 		if c.state.grants() {
-			c.out.Complain("Another site may hold '%s', and this command does not check other sites. Use --force to grant it anyway.", c.ticket)
+			c.out.Complain("Another site may hold '%s', and this command does not check other sites. "+
+				"Use --force to grant it anyway.", c.ticket)
 		} else {
 			c.warnOfLoss()
 		}

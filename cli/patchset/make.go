@@ -140,7 +140,8 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 			m.deletes = append(m.deletes, change)
 			old[i].skip = true
 		} else if e, ok := t.(*etree.Element); ok {
-			m.compare(e, now[partner[i]].it.(*etree.Element), appendStep(path, e)) //nolint:forcetypeassert // matchChildren matches an element only with an element
+			//nolint:forcetypeassert // matchChildren matches an element only with an element
+			m.compare(e, now[partner[i]].it.(*etree.Element), appendStep(path, e))
 		}
 	}
 	for j := range now {

@@ -48,7 +48,8 @@ func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	for i, a := range argv {
 		words[i] = quote.Shell(a)
 	}
-	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...) //nolint:gosec // runs the remote shell that the user chose
+	//nolint:gosec // runs the remote shell that the user chose
+	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...)
 	return s.runCommand(cmd, node, in, out)
 }
 

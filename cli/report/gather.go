@@ -77,7 +77,9 @@ func (c *call) gather(ctx context.Context, base, self string, nodes []string) in
 			got++
 			continue
 		}
-		c.io.Errorf("WARNING: %s is missing from the report: %v\n  to collect its data manually, run this on that node: crm_report --single-node --from %q\n", node, errs[i], c.from)
+		c.io.Errorf("WARNING: %s is missing from the report: %v\n"+
+			"  to collect its data manually, run this on that node: crm_report --single-node --from %q\n",
+			node, errs[i], c.from)
 	}
 	return got
 }
@@ -209,7 +211,8 @@ func add(t *tar.Writer, path, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := t.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: info.Size(), ModTime: info.ModTime(), Format: tar.FormatPAX}); err != nil {
+	header := &tar.Header{Name: name, Mode: 0o600, Size: info.Size(), ModTime: info.ModTime(), Format: tar.FormatPAX}
+	if err := t.WriteHeader(header); err != nil {
 		return err
 	}
 	_, err = io.Copy(t, f)

@@ -46,7 +46,8 @@ func Tools() []cli.Tool {
 			},
 		}
 		fs := cmd.Flags()
-		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; may be given up to three times")
+		fs.StringArrayVarP(&t.devices, "device", "d", nil,
+			"use the disk at this `path` instead of SBD_DEVICE; may be given up to three times")
 		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()),
 			"create: `seconds` after which the watchdog resets a node")
 		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()),

@@ -95,7 +95,8 @@ func (f *flags) defineEventFlags(fs *pflag.FlagSet) {
 		"Generate a failure for the cluster to react to in the simulation (`OPSPEC`, see below)")
 	fs.StringArrayVarP(&f.o.Failures, "op-fail", "F", nil,
 		"If the specified task occurs during the simulation, have it fail with return code RC "+
-			"(`OPSPEC`, see below); the transition will normally stop at the failed action: save the result with --save-output and re-run with --xml-file")
+			"(`OPSPEC`, see below); the transition will normally stop at the failed action: "+
+			"save the result with --save-output and re-run with --xml-file")
 	fs.StringVarP(&f.date, "set-datetime", "t", "", "Set `DATETIME` (ISO 8601 format)")
 	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Together with another event, set `QUORUM` ('1' or 'true': the cluster has it)")
 	fs.StringVarP(&i.Watchdog, "watchdog", "w", "", "Set to '1' (or 'true') to indicate that the cluster has an active watchdog `DEVICE`")
@@ -172,7 +173,8 @@ func (f *flags) setImpliedOptions() {
 	f.o.Now, f.o.Date = f.o.Clock, f.date
 	if f.date != "" {
 		// An invalid date is ignored, as in Pacemaker's crm_simulate.
-		if at, err := iso8601.ParseTime(f.date, time.Local, f.o.Now); err == nil { //nolint:gosmopolitan // the user enters dates in local time
+		//nolint:gosmopolitan // the user enters dates in local time
+		if at, err := iso8601.ParseTime(f.date, time.Local, f.o.Now); err == nil {
 			f.o.Now = at
 		}
 	}

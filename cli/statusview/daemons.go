@@ -28,7 +28,8 @@ func (v *View) writeBlockedRecovery(s sink) {
 	}
 	for _, n := range v.Cluster.Nodes {
 		if why := n.Attrs[crmd.AttrStartsRefused]; why != "" && n.Online {
-			items = append(items, v.nodeName(n)+": no resources are started or promoted on this node, because "+why+": check the logs on that node")
+			items = append(items, v.nodeName(n)+": no resources are started or promoted on this node, because "+why+
+				": check the logs on that node")
 		}
 	}
 	if v.Blocks != nil && v.Cluster.DC != nil {

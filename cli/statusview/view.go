@@ -184,7 +184,8 @@ func (v *View) writeSummary(s sink) {
 	if v.has(SecMaintenance) {
 		switch {
 		case c.Options.Maintenance:
-			s.line("\n              *** Resource management is DISABLED ***\n  The cluster will not attempt to start, stop or recover services")
+			s.line("\n              *** Resource management is DISABLED ***\n" +
+				"  The cluster will not attempt to start, stop or recover services")
 		case c.Options.StopAll:
 			s.line("\n    *** Resource management is DISABLED ***\n  The cluster will keep all resources stopped")
 		}

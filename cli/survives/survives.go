@@ -35,22 +35,25 @@ type options struct {
 
 // Tools returns the "quorate survives" command.
 func Tools() []cli.Tool {
-	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: func(ctx context.Context, io *cli.IO, args []string) int {
-		var o options
-		cmd := &cobra.Command{
-			Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs,
-			RunE: func(_ *cobra.Command, ids []string) error {
-				return o.run(ctx, io, ids)
-			},
-		}
-		fs := cmd.Flags()
-		fs.StringVarP(&o.ring, "config", "c", "", "take votes and links from this `file` instead of the node's corosync.conf")
-		fs.StringSliceVarP(&o.require, "require", "r", nil,
-			"exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
-		fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
-		fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
-		return cli.Execute(ctx, io, cmd, args)
-	}}}
+	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: runSurvives}}
+}
+
+func runSurvives(ctx context.Context, io *cli.IO, args []string) int {
+	var o options
+	cmd := &cobra.Command{
+		Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs,
+		RunE: func(_ *cobra.Command, ids []string) error {
+			return o.run(ctx, io, ids)
+		},
+	}
+	fs := cmd.Flags()
+	fs.StringVarP(&o.ring, "config", "c", "",
+		"take votes and links from this `file` instead of the node's corosync.conf")
+	fs.StringSliceVarP(&o.require, "require", "r", nil,
+		"exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
+	fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
+	fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
+	return cli.Execute(ctx, io, cmd, args)
 }
 
 func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {

@@ -102,7 +102,8 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 	sets := &Field{
 		Label: "Resources",
 		Lines: true,
-		Help:  "Resource names separated by spaces. Resources in parentheses do not depend on each other, for example: disk ( web mail ) address",
+		Help: "Resource names separated by spaces. " +
+			"Resources in parentheses do not depend on each other, for example: disk ( web mail ) address",
 	}
 	kind := choiceField("Kind", "Mandatory", "Optional", "Serialize")
 	kind.Value = kind.Choices[0]
@@ -136,7 +137,7 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 			"a ticket constraint",
 			"constraints",
 			"rsc_ticket %s %s: %s loss-policy=%s",
-			[]*Field{{Label: "Ticket"}, choiceField("Service", inRoles...), choiceField("Without the ticket", "stop", "demote", "freeze", "fence")},
+			ticketFields(inRoles),
 		},
 		"group": {
 			"a group",
@@ -157,6 +158,15 @@ func objectTemplates(p *view.Picture) map[string]objectTemplate {
 		},
 		"user":       {"a user", "acls", "acl_target %s %s", []*Field{choiceField("Role", roles...)}},
 		"user-group": {"a user group", "acls", "acl_group %s %s", []*Field{choiceField("Role", roles...)}},
+	}
+}
+
+// ticketFields returns the fields of the form for a ticket constraint.
+func ticketFields(services []string) []*Field {
+	return []*Field{
+		{Label: "Ticket"},
+		choiceField("Service", services...),
+		choiceField("Without the ticket", "stop", "demote", "freeze", "fence"),
 	}
 }
 

@@ -51,7 +51,8 @@ func (f *Form) newResource(src Source, q url.Values) error {
 	about, err := src.Describe(agent)
 	parts := strings.SplitN(agent, ":", 3)
 	if err != nil || len(parts) < 2 {
-		return fmt.Errorf("agent %q is not installed on this node; the packages resource-agents and fence-agents provide most agents", agent)
+		return fmt.Errorf("agent %q is not installed on this node; "+
+			"the packages resource-agents and fence-agents provide most agents", agent)
 	}
 	resources := document.Section(f.root, "resources")
 	if resources == nil {

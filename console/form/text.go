@@ -72,7 +72,8 @@ func (f *Form) xml(src Source, q url.Values) error {
 // masked. Saving the form does not overwrite the real secrets, because only the user's edits are
 // merged into the configuration.
 func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
-	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
+	f.Intro += "Objects that you remove from the text are deleted. " +
+		"Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
 	edited := shown
 	field := &Field{Name: "text", Label: label, Value: text, Lines: true, Required: true, check: func(v string) (err error) {

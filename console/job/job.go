@@ -105,7 +105,10 @@ func (j *Job) Run(ctx context.Context) {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled):
 		end = view.Mark{Tone: view.Warn, Word: "The action is still running, but the console has stopped waiting for it." + skipped}
 	case errors.Is(err, ErrOvertaken):
-		end = view.Mark{Tone: view.Bad, Word: "Aborted because someone else changed the configuration. The earlier steps were not rolled back."}
+		end = view.Mark{
+			Tone: view.Bad,
+			Word: "Aborted because someone else changed the configuration. The earlier steps were not rolled back.",
+		}
 	case err != nil:
 		end = view.Mark{Tone: view.Bad, Word: "Failed: " + err.Error() + "." + skipped}
 	}

@@ -127,7 +127,8 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pinned key is checked instead of the certificate chain
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if cert.Pin(c.PeerCertificates[0]) != pin {
-				return errors.New("the server's key does not match the pinned key; if the key was replaced, run quorate console share on that cluster again")
+				return errors.New("the server's key does not match the pinned key; " +
+					"if the key was replaced, run quorate console share on that cluster again")
 			}
 			return nil
 		},

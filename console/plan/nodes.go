@@ -73,7 +73,8 @@ func (b *builder) fence(n *view.Node) error {
 func (b *builder) confirmOff(n *view.Node) error {
 	b.Title = "Confirm that " + n.Name + " is off"
 	b.command("stonith_admin", "--confirm", n.Name)
-	b.warn("The cluster does not verify this. If " + n.Name + " is still running, services will run twice and can destroy their data. Check that the node is powered off first.")
+	b.warn("The cluster does not verify this. If " + n.Name + " is still running, " +
+		"services will run twice and can destroy their data. Check that the node is powered off first.")
 	if n.Online || b.votesOf(n.Name) > 0 {
 		b.Off = n.Name + " is not off: " + b.Scene.Self + " can still communicate with it."
 	}

@@ -128,7 +128,8 @@ type builder struct {
 func begin(in Input, q url.Values) (*builder, error) {
 	s := in.Scene
 	if s.Access.Blind || s.Denied {
-		return nil, errors.New("Your role hides parts of the configuration, so the console cannot predict the consequences. Use the command line.")
+		return nil, errors.New("Your role hides parts of the configuration, " +
+			"so the console cannot predict the consequences. Use the command line.")
 	}
 	b := &builder{
 		Plan:  &Plan{Epoch: s.Epoch()},

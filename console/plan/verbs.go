@@ -120,7 +120,8 @@ func (b *builder) status(e explain.Edit) error {
 	e.Apply(b.simulated)
 	switch e.Kind {
 	case explain.GrantTicket:
-		b.warn("The console does not check the other sites. If one of them holds " + e.ID + ", the services that depend on the ticket will run twice.")
+		b.warn("The console does not check the other sites. " +
+			"If one of them holds " + e.ID + ", the services that depend on the ticket will run twice.")
 		b.Back = view.Query("do", "revoke", "id", e.ID)
 		if err := b.ticket(e.ID); err != nil {
 			return err

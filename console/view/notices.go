@@ -42,7 +42,10 @@ func (s *Scene) Notices() []Notice {
 		list = append(list, s.fencingOf(n)...)
 	}
 	if s.Controller.DC == "" {
-		list = append(list, Notice{Mark: Mark{Busy, "The nodes are electing a designated controller (DC).", s.Seen[NoDC]}, Detail: "Actions are delayed until the election ends."})
+		list = append(list, Notice{
+			Mark:   Mark{Busy, "The nodes are electing a designated controller (DC).", s.Seen[NoDC]},
+			Detail: "Actions are delayed until the election ends.",
+		})
 	}
 	if s.Options.Maintenance {
 		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}}
@@ -65,7 +68,11 @@ func (s *Scene) Notices() []Notice {
 	case !s.CanFence:
 		add.Mark = Mark{Tone: Bad, Word: "No fence device is configured. Services will not start until you add one."}
 	case len(s.unfenced) > 0:
-		add.Mark = Mark{Tone: Warn, Word: "No device can fence " + List(s.unfenced) + ". If such a node fails, its services will not be recovered."}
+		add.Mark = Mark{
+			Tone: Warn,
+			Word: "No device can fence " + List(s.unfenced) + ". " +
+				"If such a node fails, its services will not be recovered.",
+		}
 	default:
 		return list
 	}
@@ -92,7 +99,8 @@ func (s *Scene) partitionNotices() []Notice {
 		s.Seen[away[0]],
 	}, Elsewhere: true}
 	if !s.HasQuorum() {
-		n.Detail = "The services may be running on the unreachable nodes, so do not start them manually here. Repair the network or start the missing nodes."
+		n.Detail = "The services may be running on the unreachable nodes, so do not start them manually here. " +
+			"Repair the network or start the missing nodes."
 		n.Command = "corosync-cfgtool -s"
 	}
 	return []Notice{n}

@@ -101,7 +101,12 @@ func Decision(cluster *status.Cluster, c sched.Change) string {
 func Label(e explain.Edit) string {
 	switch e.Kind {
 	case explain.SetMeta:
-		if verb := map[string]string{"target-role=Started": "Start ", "target-role=Stopped": "Stop ", "is-managed=true": "Manage "}[e.Name+"="+e.Value]; verb != "" {
+		metaVerbs := map[string]string{
+			"target-role=Started": "Start ",
+			"target-role=Stopped": "Stop ",
+			"is-managed=true":     "Manage ",
+		}
+		if verb := metaVerbs[e.Name+"="+e.Value]; verb != "" {
 			return verb + e.Resource
 		}
 		return fmt.Sprintf("Set %s=%s for %s", e.Name, e.Value, e.Resource)

@@ -102,7 +102,8 @@ func (s *State) Obstacles() []string {
 	}
 	for _, n := range s.result.Cluster.Nodes {
 		if n.Remote && n.Online {
-			out = append(out, n.Name+" is a remote or guest node, whose daemon works with only one cluster stack: stop the node, and replace its daemon after the migration")
+			out = append(out, n.Name+" is a remote or guest node, whose daemon works with only one cluster stack: "+
+				"stop the node, and replace its daemon after the migration")
 		}
 	}
 	for t := range document.All(s.root, "ticket_state") {
@@ -115,7 +116,8 @@ func (s *State) Obstacles() []string {
 		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop during the migration")
 	}
 	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while it waits for the others: set it to 0 during the migration")
+		out = append(out, "stonith-watchdog-timeout could reset a node that runs services "+
+			"while it waits for the others: set it to 0 during the migration")
 	}
 	return slices.Compact(out)
 }

@@ -51,7 +51,11 @@ func (c *converter) convertTotem() {
 	}
 	c.Ring.Set("totem.token", token, c.withLocation(e, "the timers of <totem>, or cman's defaults"))
 	c.Ring.Set("totem.consensus", c.number(e, "consensus", consensus), "")
-	for _, name := range []string{"join", "token_retransmits_before_loss_const", "fail_recv_const", "window_size", "max_messages", "netmtu"} {
+	totemOptions := []string{
+		"join", "token_retransmits_before_loss_const", "fail_recv_const", "window_size",
+		"max_messages", "netmtu",
+	}
+	for _, name := range totemOptions {
 		c.Ring.Set("totem."+name, c.text(e, name), "")
 	}
 	c.Ring.Set("totem.token_coefficient", 0, "cman's token did not grow with the number of nodes")
@@ -88,9 +92,11 @@ func (c *converter) convertQuorumDisk(e *etree.Element) {
 	if path == "" {
 		path = "/dev/disk/by-id/FILL-IN"
 		c.Obstacle = c.withLocation(e, `the quorum disk has no path: add device="…" to <quorumd>`)
-		c.Warnf(c.locationOf(e), `the quorum disk has the label %q but no path: add device="…" to <quorumd>; mkqdisk -L shows the path`, label)
+		c.Warnf(c.locationOf(e), `the quorum disk has the label %q but no path: add device="…" to <quorumd>; `+
+			`mkqdisk -L shows the path`, label)
 	}
-	c.Notef(c.locationOf(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros, because Quorate uses a different disk format")
+	c.Notef(c.locationOf(e), "once qdiskd has stopped on all nodes, "+
+		"fill the first 2 MB of the quorum disk with zeros, because Quorate uses a different disk format")
 	interval, misses := c.number(e, "interval", 1)*second, max(c.number(e, "tko", 10), 1)
 	lease := interval * misses
 	misses = max(misses, 4) // the minimum that the quorum device accepts

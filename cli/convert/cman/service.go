@@ -49,7 +49,8 @@ func (c *converter) convertServices() {
 	c.convertExclusive(elements)
 	c.Services = slices.DeleteFunc(c.Services, func(s *plan.Service) bool { return len(s.Members) == 0 })
 	if len(c.Services) > 0 {
-		c.Notef(c.locationOf(rm), "start, stop and status operations now time out after %v, whereas rgmanager had no limit without __enforce_timeouts", timeout)
+		c.Notef(c.locationOf(rm), "start, stop and status operations now time out after %v, "+
+			"whereas rgmanager had no limit without __enforce_timeouts", timeout)
 	}
 }
 

@@ -102,7 +102,8 @@ func (c *converter) derive(s secret) {
 		return
 	}
 	if len(s.text) < shortSecret {
-		c.Warnf(s.at, "the %s key is short (below %d characters), and anyone who guesses it can control the cluster: choose a long random key", s.method, shortSecret)
+		c.Warnf(s.at, "the %s key is short (below %d characters), and anyone who guesses it can control the cluster: "+
+			"choose a long random key", s.method, shortSecret)
 	}
 	var err error
 	if c.Key, err = hkdf.Key(sha256.New, []byte(s.text), nil, keyLabel, keySize); err != nil {

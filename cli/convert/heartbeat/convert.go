@@ -84,7 +84,8 @@ func (c *converter) keepCIB(crm directive) {
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: copy /%s into the directory that contains ha.cf", oldCIB)
+		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: "+
+			"copy /%s into the directory that contains ha.cf", oldCIB)
 		return
 	}
 	if err == nil {

@@ -26,7 +26,8 @@ func (c *converter) splitLogicalLines(text []string) [][]word {
 		line, _, _ = strings.Cut(line, "#")
 		body, continues := strings.CutSuffix(strings.TrimSpace(line), `\`)
 		if continues && !strings.HasSuffix(line, `\`) {
-			c.Errorf(at, `the backslash is followed by a space, so heartbeat treats it as a script name: make the backslash the last character of the line`)
+			c.Errorf(at, `the backslash is followed by a space, so heartbeat treats it as a script name: `+
+				`make the backslash the last character of the line`)
 		}
 		for text := range strings.FieldsSeq(body) {
 			open = append(open, word{at, text})
@@ -74,7 +75,8 @@ func (c *converter) convertServices(failback bool, pings []plan.Location) {
 		c.Services = append(c.Services, s)
 	}
 	if at := (plan.Place{File: resourcesFile}); len(c.Services) > 0 {
-		c.Notef(at, "resources are now monitored and restarted, which heartbeat did not do; start and stop operations time out after %v", timeout)
+		c.Notef(at, "resources are now monitored and restarted, which heartbeat did not do; "+
+			"start and stop operations time out after %v", timeout)
 	} else if ok && !c.Refused() {
 		c.Warnf(at, "the file lists no resources, so the cluster will run no services")
 	}

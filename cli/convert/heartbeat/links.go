@@ -28,7 +28,8 @@ func (c *converter) convertLinks() {
 	media := c.media()
 	if len(media) == 0 {
 		at := c.config.last("serial", "rds", "tipc").at
-		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc are not supported): add a bcast, mcast or ucast line")
+		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc are not supported): "+
+			"add a bcast, mcast or ucast line")
 	}
 	if len(media) == 0 || len(c.Nodes) == 0 {
 		return
@@ -39,7 +40,8 @@ func (c *converter) convertLinks() {
 		case !slices.Contains(addrs, ""):
 			c.addLink(m, addrs)
 		case c.self >= 0:
-			c.Warnf(m.at, "the link on %s is left out, because the addresses of some nodes on it are unknown: add a line `ucast %[1]s ADDRESS` for each node", m.device)
+			c.Warnf(m.at, "the link on %s is left out, because the addresses of some nodes on it are unknown: "+
+				"add a line `ucast %[1]s ADDRESS` for each node", m.device)
 		case !named:
 			named = true
 			c.addLink(m, c.Names())
@@ -67,7 +69,8 @@ func (c *converter) convertLinks() {
 func (c *converter) linkByNames(at plan.Place) {
 	for i, name := range c.Names() {
 		if !slices.ContainsFunc(c.resolve(name), netip.Addr.IsGlobalUnicast) {
-			c.Errorf(at, "node %s has no address that other nodes can reach: add its address to /etc/hosts, or add a ucast line for each node", name)
+			c.Errorf(at, "node %s has no address that other nodes can reach: "+
+				"add its address to /etc/hosts, or add a ucast line for each node", name)
 		}
 		c.Nodes[i].AddLink(name, "the node name is used, because the addresses on the devices in ha.cf are unknown")
 	}

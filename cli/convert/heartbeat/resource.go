@@ -127,7 +127,8 @@ func parseAddress(text string) (*plan.Resource, error) {
 // units.
 func (c *converter) findScript(at plan.Place, name string, args []string) (*plan.Resource, error) {
 	if strings.Trim(strings.ToLower(name), hostCharacters+"@+") != "" || strings.Trim(name, ".") == "" {
-		return nil, fmt.Errorf("%+q is not a valid script name: specify a file in resource.d or /etc/init.d, and put :: before each argument", name)
+		return nil, fmt.Errorf("%+q is not a valid script name: "+
+			"specify a file in resource.d or /etc/init.d, and put :: before each argument", name)
 	}
 	if len(args) > scripts.MaxArguments {
 		return nil, fmt.Errorf("a script takes at most %d arguments", scripts.MaxArguments)
@@ -143,7 +144,8 @@ func (c *converter) findScript(at plan.Place, name string, args []string) (*plan
 			c.Warnf(at, "resource.d/%s is not executable, so it will not start: run chmod +x on the file", name)
 		}
 	case len(args) > 0:
-		c.Warnf(at, "cannot locate resource script %s: a script with arguments must be in /etc/ha.d/resource.d on each node (a symbolic link is enough)", name)
+		c.Warnf(at, "cannot locate resource script %s: "+
+			"a script with arguments must be in /etc/ha.d/resource.d on each node (a symbolic link is enough)", name)
 	case exists(c.in.Root, "etc/init.d/"+name):
 		r.Class = "lsb"
 	case slices.ContainsFunc([]string{"etc", "usr/lib", "lib"}, hasUnit):
@@ -153,7 +155,8 @@ func (c *converter) findScript(at plan.Place, name string, args []string) (*plan
 		c.Notef(at, "%s is not installed on this machine; its init script or systemd unit must exist on each node", name)
 	default:
 		r.Class = "lsb"
-		c.Warnf(at, "cannot locate resource script %s in resource.d, in /etc/init.d or as a systemd unit: install it on each node and convert again", name)
+		c.Warnf(at, "cannot locate resource script %s in resource.d, in /etc/init.d or as a systemd unit: "+
+			"install it on each node and convert again", name)
 	}
 	return r, nil
 }

@@ -61,7 +61,8 @@ func (c *converter) node(d directive, name string) {
 			Why:   d.withLocation("nodes are numbered in the order in which ha.cf lists them"),
 		})
 		if len(c.Nodes) == 3 {
-			c.Warnf(d.at, "the cluster has more than two nodes: a partition without a majority now stops its services, whereas heartbeat ran them in both partitions")
+			c.Warnf(d.at, "the cluster has more than two nodes: "+
+				"a partition without a majority now stops its services, whereas heartbeat ran them in both partitions")
 		}
 	}
 }
@@ -155,7 +156,8 @@ func (c *converter) checkRespawnPrograms() (ipfail directive) {
 	}
 	if d := c.config.last("watchdog"); d.name != "" {
 		c.Ring.Set("resources.watchdog_device", d.value(), d.withLocation("copied for reference only; this setting has no effect"))
-		c.Warnf(d.at, "watchdog %s has no effect: systemd restarts a daemon that dies or hangs; to reset a machine that hangs, set RuntimeWatchdogSec= in system.conf", d.value())
+		c.Warnf(d.at, "watchdog %s has no effect: systemd restarts a daemon that dies or hangs; "+
+			"to reset a machine that hangs, set RuntimeWatchdogSec= in system.conf", d.value())
 	}
 	if d := c.config.last("compression"); d.name != "" && d.value() != "zlib" && d.value() != "bz2" {
 		c.Warnf(d.at, "compression %q is neither zlib nor bz2; the setting is ignored", d.value())

@@ -49,7 +49,8 @@ func (c *converter) convertFencing() {
 		return
 	}
 	c.Options.Set("stonith-enabled", false, "ha.cf has no STONITH device")
-	c.Notef(plan.Place{File: configFile}, "No STONITH device configured. Shared disks are not protected: if the nodes lose all links, each node runs all services. "+
+	c.Notef(plan.Place{File: configFile}, "No STONITH device configured. Shared disks are not protected: "+
+		"if the nodes lose all links, each node runs all services. "+
 		"A service that fails to stop is blocked, whereas heartbeat rebooted the node")
 }
 
@@ -121,7 +122,8 @@ func (c *converter) fenceParameters(d directive, plugin string, words []string) 
 	}
 	names := pluginParameters(plugin)
 	if len(names) == 0 {
-		c.Errorf(d.at, "the order of the parameters of %s is not known: write each as NAME=VALUE; `stonith -t %[1]s -n` lists the names", plugin)
+		c.Errorf(d.at, "the order of the parameters of %s is not known: write each as NAME=VALUE; "+
+			"`stonith -t %[1]s -n` lists the names", plugin)
 	}
 	for i, name := range names[:min(len(names), len(words))] {
 		if i == len(names)-1 { // the last parameter takes the rest of the line

@@ -30,7 +30,10 @@ var (
 		"date_spec": "date_spec",
 	}
 	// dateFields are the fields of durations and of date specifications.
-	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
+	dateFields = []string{
+		"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months",
+		"weeks", "years", "weekyears", "moon", "days",
+	}
 	// sources matches a rule operand that specifies its value-source: literal{…}, param{…} or
 	// meta{…}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)

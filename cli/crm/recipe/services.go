@@ -65,12 +65,14 @@ func All() []Recipe {
 		},
 		{
 			Name: "postgresql", Short: "a replicated database with a virtual IP address on the promoted node",
-			Needs: "PostgreSQL, with its systemd unit disabled; one node's data copied to the others with pg_basebackup; a pg_hba.conf that allows replication",
+			Needs: "PostgreSQL, with its systemd unit disabled; " +
+				"one node's data copied to the others with pg_basebackup; a pg_hba.conf that allows replication",
 			parts: []part{postgres(), ip}, writeRelations: asPromotableClone("promoted-max=1", vip),
 		},
 		{
 			Name: "mariadb", Short: "a replicated database with a virtual IP address on the promoted node",
-			Needs: "bc and MariaDB, with its systemd unit disabled; on each node the same data, log_bin enabled, a unique server_id and a replication user",
+			Needs: "bc and MariaDB, with its systemd unit disabled; " +
+				"on each node the same data, log_bin enabled, a unique server_id and a replication user",
 			parts: []part{mariadb(), ip}, writeRelations: func(b *builder) {
 				// Set clone-max to the number of database nodes. The agent waits for that many nodes
 				// to report their replication position before it elects a primary.
@@ -117,7 +119,8 @@ func ops(start, stop, monitor int) string {
 // roleOps adds the operations of a promotable resource: promote, demote, notify and a monitor for the unpromoted
 // role. Append it to the text that [ops] returns. That text ends with a monitor, and the leading "role=Promoted" here
 // applies to that monitor. The two monitors must have different intervals.
-const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
+const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted" +
+	" op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {
 	return part{agent: "ocf:heartbeat:IPaddr2", ops: ops(20, 20, 20), params: []Param{

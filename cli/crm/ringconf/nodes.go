@@ -119,7 +119,14 @@ func (f *File) SetArbiter(a Arbiter) {
 		if a.Algorithm == "ffsplit" {
 			f.Set("quorum.device.votes", "1")
 		}
-		for _, kv := range [][2]string{{"host", a.Host}, {"port", a.Port}, {"algorithm", a.Algorithm}, {"tie_breaker", a.TieBreaker}, {"tls", a.TLS}} {
+		netOptions := [][2]string{
+			{"host", a.Host},
+			{"port", a.Port},
+			{"algorithm", a.Algorithm},
+			{"tie_breaker", a.TieBreaker},
+			{"tls", a.TLS},
+		}
+		for _, kv := range netOptions {
 			if kv[1] != "" {
 				f.Set("quorum.device.net."+kv[0], kv[1])
 			}

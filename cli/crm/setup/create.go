@@ -206,7 +206,8 @@ func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m 
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {
 		if addr := cmp.Or(f.Nodes()[i].Addrs...); m.lacksAddress(addr) {
-			return nil, fmt.Errorf("the cluster already has a node named %s, at %s: remove that node, or change the host name of the new machine", m.name, addr)
+			return nil, fmt.Errorf("the cluster already has a node named %s, at %s: "+
+				"remove that node, or change the host name of the new machine", m.name, addr)
 		}
 	} else {
 		n, err := c.nodeEntry(f, m, o)

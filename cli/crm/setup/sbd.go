@@ -60,7 +60,8 @@ func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) 
 	case err != nil:
 		return nil, err
 	case list == "" && f.Value("quorum.two_node") == "1":
-		return nil, errors.New("a two-node cluster cannot use watchdog-only fencing: add an arbitration server with --qnetd-hostname, or specify a shared disk with -s")
+		return nil, errors.New("a two-node cluster cannot use watchdog-only fencing: " +
+			"add an arbitration server with --qnetd-hostname, or specify a shared disk with -s")
 	}
 	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {

@@ -93,7 +93,8 @@ func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, l
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s did not come online within %s: see journalctl -u 'quorate-*' on that node, and make sure that firewalls allow UDP port 5405",
+			return fmt.Errorf("%s did not come online within %s: "+
+				"see journalctl -u 'quorate-*' on that node, and make sure that firewalls allow UDP port 5405",
 				strings.Join(missing, ", "), limit)
 		case <-time.After(pollPeriod):
 		}
@@ -112,7 +113,8 @@ func (c Cluster) await(host string, names []string) Step {
 
 // These scripts move a node's cluster files to the directory $1 and restore them from it.
 const (
-	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
+	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking ` +
+		`var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
 	moveFiles = `move() {
 	cd "$1"
 	for f in ` + nodeFiles + `; do

@@ -44,7 +44,8 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 	version := fs.Bool("v", false, "show the version and exit")
 	return func(ctx context.Context, env *daemon.Env) error {
 		if *version {
-			fmt.Printf("Corosync Qdevice Network Daemon, version '3.0.3' (Quorate)\n\nSupported algorithms: Test (0), Fifty-Fifty split (1), 2 Node LMS (2), LMS (3)\n")
+			fmt.Printf("Corosync Qdevice Network Daemon, version '3.0.3' (Quorate)\n\n" +
+				"Supported algorithms: Test (0), Fifty-Fifty split (1), 2 Node LMS (2), LMS (3)\n")
 			return nil
 		}
 		return run(ctx, env, o)
