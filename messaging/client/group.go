@@ -100,7 +100,8 @@ func (g *group) open(ctx context.Context, name string) (err error) {
 	if s, ok := g.stream.(*grpc.GenericClientStream[pb.JoinRequest, pb.JoinResponse]); ok {
 		g.direct, _ = s.ClientStream.(*ipc.DirectStream)
 	}
-	if err := g.stream.Send(&pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: name}}}); err != nil && !errors.Is(err, io.EOF) {
+	joinRequest := &pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: name}}}
+	if err := g.stream.Send(joinRequest); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	first, err := g.stream.Recv()
@@ -219,7 +220,8 @@ func (g *group) send() {
 			}
 			for body := r.body; ; {
 				req, rest := nextPart(body)
-				if err := g.stream.Send(&pb.JoinRequest{Step: &pb.JoinRequest_Multicast{Multicast: &pb.Multicast{Body: req.Body, More: req.More}}}); err != nil {
+				multicast := &pb.JoinRequest_Multicast{Multicast: &pb.Multicast{Body: req.Body, More: req.More}}
+				if err := g.stream.Send(&pb.JoinRequest{Step: multicast}); err != nil {
 					return // the receiving goroutine reports the error
 				}
 				body = rest

@@ -125,7 +125,8 @@ func ReadUrgency(schedRR bool, priority string) (Urgency, error) {
 	}
 	n, err := strconv.Atoi(priority)
 	if low, high := min(most, least), max(most, least); err != nil || n < low || n > high {
-		return u, fmt.Errorf("Invalid system.priority %q: give max, min or %s from %d to %d", priority, what, low, high) //nolint:staticcheck // corosync's form of a fault
+		//nolint:staticcheck // corosync's form of a fault
+		return u, fmt.Errorf("Invalid system.priority %q: give max, min or %s from %d to %d", priority, what, low, high)
 	}
 	*value = n
 	return u, nil

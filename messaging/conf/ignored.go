@@ -13,7 +13,8 @@ var (
 		"resources.process": "processes are not monitored",
 	}
 	ignoredKeys = map[string]string{
-		"resources.watchdog_device":  "this daemon does not use a watchdog device; systemd restarts the daemon if it hangs, and uses the device itself if RuntimeWatchdogSec= is set",
+		"resources.watchdog_device": "this daemon does not use a watchdog device; " +
+			"systemd restarts the daemon if it hangs, and uses the device itself if RuntimeWatchdogSec= is set",
 		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}
 )

@@ -256,8 +256,9 @@ func (b *builder) checkQuorum() {
 	switch q.Provider {
 	case "":
 		if len(c.Nodes) == 0 {
-			b.warn(b.lineOf("quorum", "totem"), "no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
-				"add a quorum section with provider: corosync_votequorum and expected_votes")
+			b.warn(b.lineOf("quorum", "totem"),
+				"no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
+					"add a quorum section with provider: corosync_votequorum and expected_votes")
 		} else {
 			b.warnOfSecondQuorum() // with a nodelist, votes are counted even without a provider
 		}
@@ -290,7 +291,8 @@ func (b *builder) checkVotes() {
 		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and the nodelist has %d", nodes)
 	}
 	if q.TwoNode && nodes == 0 && !c.isTwoNode() {
-		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and expected_votes is %d", c.ExpectedVotes())
+		b.warn(cmp.Or(q.lines["two_node"], 1),
+			"two_node has no effect with more than two nodes, and expected_votes is %d", c.ExpectedVotes())
 	}
 	if q.TwoNode && q.AutoTieBreaker {
 		b.warn(cmp.Or(q.lines["two_node"], 1),
@@ -304,7 +306,8 @@ func (b *builder) checkVotes() {
 	}
 	waits := q.WaitForAll.Or(0) == 1 || !q.WaitForAll.Set && c.isTwoNode()
 	if q.AutoTieBreaker && c.ExpectedVotes()%2 == 1 && !waits && q.LastManStanding {
-		b.addQuorumError("configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster (add wait_for_all: 1, or take last_man_standing out)",
+		b.addQuorumError("configuration error: auto_tie_breaker & last_man_standing "+
+			"not available in odd sized cluster (add wait_for_all: 1, or take last_man_standing out)",
 			"last_man_standing")
 	}
 }
@@ -322,7 +325,8 @@ func (b *builder) checkTieBreaker() {
 	for w := range strings.FieldsSeq(q.TieBreakerNodes) {
 		id, err := strconv.ParseUint(w, 10, 32)
 		if err != nil || id == 0 {
-			b.addQuorumError(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is not a node ID. It must be 'lowest', 'highest' or a space-separated list of node IDs",
+			b.addQuorumError(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is not a node ID. "+
+				"It must be 'lowest', 'highest' or a space-separated list of node IDs",
 				w), "auto_tie_breaker_node")
 			return
 		}

@@ -273,7 +273,8 @@ func (e *Engine) tick() {
 	e.stats.late = max(e.stats.late, e.links.Late())
 	if late := e.links.Late(); late > e.cfg.Totem.Token*8/10 {
 		e.recordSchedMiss(late)
-		e.announce("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %d ms (threshold is %d ms). Consider token timeout increase.",
+		e.announce("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %d ms (threshold is %d ms). "+
+			"Consider token timeout increase.",
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
 	e.handleLinkActions(acts)
@@ -485,7 +486,8 @@ func (e *Engine) logNotice(n *totem.Notice) {
 		}
 		if n.From == "operational" && n.To == "gather" && strings.Contains(n.Why, "token") {
 			e.stats.tokenLost++
-			e.announce("notice", "TOTEM", "A processor failed, forming new configuration: token timed out (%dms), waiting %dms for consensus.",
+			e.announce("notice", "TOTEM",
+				"A processor failed, forming new configuration: token timed out (%dms), waiting %dms for consensus.",
 				e.cfg.Totem.Token.Milliseconds(), (e.cfg.Totem.Token * 12 / 10).Milliseconds())
 		}
 	case "process_paused":

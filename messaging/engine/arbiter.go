@@ -72,7 +72,8 @@ func (e *Engine) withdrawIfStalled() {
 	case !waitsForDisk || e.core.State() == totem.Operational:
 		a.inRing = now
 	case !a.stalled && now-a.inRing >= e.stallLimit():
-		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; it gives up quorum and any device's vote",
+		e.cfg.Log.Error("this node cannot form a ring because its disk has not stored the ring number; "+
+			"it gives up quorum and any device's vote",
 			"for", e.stallLimit())
 		a.stalled, a.denied = true, true
 		if len(e.countedSet) > 0 {

@@ -211,7 +211,8 @@ func (e *Engine) applyDraft(d *Draft) error {
 	absentMayBeQuorate := !e.votes.Result().Quorate || old.Quorum.TwoNode || old.Device.Arbiter != nil
 	e.reconfigureVotes(c.quorumConfig(), c.Device)
 	if c.quorumConfig().ChangesVotesOf(old.quorumConfig()) {
-		e.cfg.Log.Warn("the reload changed node votes; check that all nodes have applied it, because otherwise two partitions may become quorate",
+		e.cfg.Log.Warn("the reload changed node votes; "+
+			"check that all nodes have applied it, because otherwise two partitions may become quorate",
 			"setting", "quorum_votes")
 	}
 	isRemoved := func(n Node) bool { return !slices.ContainsFunc(c.Nodes, func(m Node) bool { return m.ID == n.ID }) }

@@ -146,7 +146,14 @@ func New(cfg Config) (*Engine, error) {
 	e.ringMTU = cfg.Totem.MTU
 	e.known.present.Store(sourcesOf(&cfg))
 	var err error
-	if e.guard, err = auth.NewGuard(auth.Config{Self: cfg.Self, Key: cfg.Key, Rand: cfg.Rand, Known: e.known.allow, Speaks: cfg.Totem.Speaks}); err != nil {
+	guardConfig := auth.Config{
+		Self:   cfg.Self,
+		Key:    cfg.Key,
+		Rand:   cfg.Rand,
+		Known:  e.known.allow,
+		Speaks: cfg.Totem.Speaks,
+	}
+	if e.guard, err = auth.NewGuard(guardConfig); err != nil {
 		return nil, err
 	}
 	if err := e.makeCores(); err != nil {

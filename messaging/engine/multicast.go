@@ -25,7 +25,8 @@ func (e *Engine) logMulticastChange(c *link.GroupChange) {
 	if !group.Addr().IsMulticast() {
 		why = "Check for a firewall that drops broadcasts."
 	}
-	e.announce("warning", "TOTEM", "%s does not receive multicast from this node on link %d (%s), so it gets a unicast copy of each packet. %s Transport knet or udpu needs no multicast.",
+	e.announce("warning", "TOTEM", "%s does not receive multicast from this node on link %d (%s), "+
+		"so it gets a unicast copy of each packet. %s Transport knet or udpu needs no multicast.",
 		e.nameOf(c.Peer), c.Link, group, why)
 }
 

@@ -113,8 +113,8 @@ func (e *Engine) statistics() []statistic {
 			c = p.counts[l.Link]
 			c.recordFailures(failed[transport.Path{Link: l.Link, To: p.addrs[l.Link]}])
 		}
-		out = append(out,
-			linkStatistics(fmt.Sprintf("%sknet.node%d.link%d.", statsPrefix, l.Peer, l.Link), up, uint64(e.maxPacketSizeTo(l.Peer, l.Link)), l.Latency, &c)...)
+		prefix := fmt.Sprintf("%sknet.node%d.link%d.", statsPrefix, l.Peer, l.Link)
+		out = append(out, linkStatistics(prefix, up, uint64(e.maxPacketSizeTo(l.Peer, l.Link)), l.Latency, &c)...)
 	}
 	return out
 }

@@ -259,7 +259,8 @@ func (e *Engine) clientEntries() []messaging.CmapEntry {
 		}
 		given := m.dispatched - min(uint64(queued), m.dispatched)
 		requests := m.requests.Load()
-		out = append(out, cmap.Str(key+"procname", m.procname), cmap.Uint(key+"requests", 64, requests), cmap.Uint(key+"responses", 64, requests),
+		out = append(out, cmap.Str(key+"procname", m.procname),
+			cmap.Uint(key+"requests", 64, requests), cmap.Uint(key+"responses", 64, requests),
 			cmap.Uint(key+"dispatched", 64, given), cmap.Uint(key+"sent", 32, given&(1<<32-1)),
 			cmap.Uint(key+"queued", 32, uint64(queued)),
 			messaging.CmapEntry{Key: key + "queueing", Type: "i32", Value: strconv.FormatUint(busy, 10)},

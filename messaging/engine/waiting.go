@@ -67,7 +67,8 @@ func (e *Engine) absenceReason(id messaging.NodeID) string {
 // membership. After a warning, it stays silent until a new ring has been formed.
 func (e *Engine) warnIfNoConsensus() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {
-		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state). "+
+		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system "+
+			"or network fault (reason: totem is continuously in gather state). "+
 			"The most common cause of this message is that the local firewall is configured improperly.")
 	}
 }

@@ -119,7 +119,8 @@ func (c *Config) validate() error {
 		return fmt.Errorf("link: the node timeout (%s) must not be less than the link timeout (%s)", c.NodeLimit, c.Limit)
 	}
 	if c.Interval <= 0 || c.Limit < MinIntervals*c.Interval || c.Refusals < 1 || c.RefusedSilence < 0 {
-		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): the timeout must be at least %d intervals",
+		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): "+
+			"the timeout must be at least %d intervals",
 			c.Interval, c.Limit, c.Refusals, MinIntervals)
 	}
 	if err := c.validateTuned(); err != nil {

@@ -44,7 +44,9 @@ func (c *Config) Tick() time.Duration {
 func (c *Config) validateTuned() error {
 	for l, t := range c.Tuned {
 		if t.Interval < 0 || t.Beats < 0 || t.Beats > MaxBeats || t.Samples < 0 || c.limit(l) < MinIntervals*c.interval(l) {
-			return fmt.Errorf("link: invalid heartbeat settings for link %d (interval %s, timeout %s, %d heartbeats, %d samples): the timeout must be at least %d intervals, and the number of heartbeats must be at most %d",
+			return fmt.Errorf("link: invalid heartbeat settings for link %d "+
+				"(interval %s, timeout %s, %d heartbeats, %d samples): "+
+				"the timeout must be at least %d intervals, and the number of heartbeats must be at most %d",
 				l, c.interval(l), c.limit(l), t.Beats, t.Samples, MinIntervals, MaxBeats)
 		}
 	}

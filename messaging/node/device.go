@@ -47,7 +47,8 @@ func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir stri
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)
 	if least := 3 * tokenHoldTime(cfg); cfg.Lease > 0 && cfg.Lease < least {
-		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s (three times the hold time), or it would expire on an idle ring",
+		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s "+
+			"(three times the hold time), or it would expire on an idle ring",
 			c.File, cfg.Lease, least.Round(time.Millisecond))
 	}
 	if cfg.Quorum.Tracking || cfg.Quorum.AllowDownscale {
@@ -213,11 +214,13 @@ func newNetClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristi
 		TLS: func() (*tls.Config, error) {
 			t, err := cert.LoadNode(dir)
 			if err != nil {
-				return nil, fmt.Errorf("%w (create them with corosync-qdevice-net-certutil, or set quorum.device.net.tls: off if the network is trusted)",
+				return nil, fmt.Errorf("%w (create them with corosync-qdevice-net-certutil, "+
+					"or set quorum.device.net.tls: off if the network is trusted)",
 					err)
 			}
 			if soon := cert.Expires(t, s.Clock.Wall()); soon != "" {
-				s.Log.Warn("a certificate expires soon, and the arbitration server will then refuse this node; create a new one with corosync-qdevice-net-certutil",
+				s.Log.Warn("a certificate expires soon, and the arbitration server will then refuse this node; "+
+					"create a new one with corosync-qdevice-net-certutil",
 					"certificate", soon, "dir", dir)
 			}
 			return t, nil
@@ -249,7 +252,8 @@ func (t *trackFile) load() (uint32, error) {
 	case err != nil:
 		return 0, fmt.Errorf("node: read the tracked expected votes: %w", err)
 	case len(b) != 4:
-		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: check that expected_votes in corosync.conf is correct, then delete this file",
+		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: "+
+			"check that expected_votes in corosync.conf is correct, then delete this file",
 			t.path, len(b))
 	}
 	return binary.LittleEndian.Uint32(b), nil

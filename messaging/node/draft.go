@@ -113,7 +113,8 @@ func (r *Reader) refreshSource(ctx context.Context) (Source, error) {
 // because the interface may be down only temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
-		if hasAddress(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {
+		isSameLink := func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }
+		if hasAddress(m, l.Local) || slices.ContainsFunc(running, isSameLink) {
 			continue
 		}
 		line := 1

@@ -178,7 +178,8 @@ func checkGroups(c *conf.Config, links []engine.Link) error {
 	for _, l := range links {
 		if g := l.Group.Addr(); g.IsValid() && g.Is6() != l.Local.Is6() {
 			if c.Interfaces[l.Number].Broadcast {
-				return fmt.Errorf("conf: link %d: broadcast is not possible with this node's IPv6 address %s (remove broadcast to use a multicast group)",
+				return fmt.Errorf("conf: link %d: broadcast is not possible with this node's IPv6 address %s "+
+					"(remove broadcast to use a multicast group)",
 					l.Number, l.Local)
 			}
 			return fmt.Errorf("conf: mcastaddr %s of link %d and the address %s of this node are of different IP versions",
@@ -241,7 +242,9 @@ func resolveNodelist(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]
 			}
 		}
 		if a := out[local.Pos][l]; a.IsLoopback() && loops < len(all) {
-			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, which the other nodes cannot reach: use an IP address, or remove the name from that line of /etc/hosts",
+			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, "+
+				"which the other nodes cannot reach: "+
+				"use an IP address, or remove the name from that line of /etc/hosts",
 				l, local.Addrs[l], a)
 		}
 	}

@@ -255,7 +255,8 @@ func (c *Core) warnIfNodelistDiffers(cl *client) {
 	for _, other := range cl.cluster.clients {
 		if len(other.reports.config) > 0 && !sameNodes(cl.reports.config, other.reports.config) {
 			c.notice(cl, true, "nodelists differ",
-				fmt.Sprintf("node %d has a different nodelist, which can delay or prevent the vote: update or stop the outdated node", other.node))
+				fmt.Sprintf("node %d has a different nodelist, which can delay or prevent the vote: "+
+					"update or stop the outdated node", other.node))
 			return
 		}
 	}

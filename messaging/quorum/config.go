@@ -117,7 +117,8 @@ func (c Config) ChangesVotesOf(old Config) bool {
 
 func (c *Config) validate() error {
 	if c.Self == 0 || c.Votes > MaxVotes || c.ExpectedVotes > MaxVotes || c.Device.Votes > MaxVotes || c.Tracked > maxSum {
-		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): the node ID must not be 0, and no number of votes may exceed %d",
+		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): "+
+			"the node ID must not be 0, and no number of votes may exceed %d",
 			c.Self, c.Votes, c.Device.Votes, c.ExpectedVotes, MaxVotes)
 	}
 	return nil

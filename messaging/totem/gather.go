@@ -90,7 +90,8 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		// A restarted node joins with a higher ring number, and this node cannot form a ring with it until that
 		// number is on the local disk. Ignore its JOIN packets during the write, so that the current ring keeps
 		// running. The restarted node keeps retrying and is admitted afterwards.
-		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) || !c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
+		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) ||
+			!c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
 	case Commit, Recovery:

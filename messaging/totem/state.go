@@ -175,7 +175,8 @@ func archiveSet(a *archive, s *msgSet) *msgSet {
 	}
 	a.ring(&s.ring)
 	nums(a, &s.released, &s.aru, &s.high, &s.delivered)
-	if a.load && (s.aru < s.released || s.high < s.aru || s.high-s.released > maxUnreleased || s.delivered < s.released || s.delivered > s.high) {
+	if a.load && (s.aru < s.released || s.high < s.aru || s.high-s.released > maxUnreleased ||
+		s.delivered < s.released || s.delivered > s.high) {
 		a.fail()
 		return s
 	}

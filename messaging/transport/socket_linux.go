@@ -84,9 +84,11 @@ func v4of(a netip.Addr) (b [4]byte) {
 // address that does not exist yet, and make it receive ICMP errors.
 func setOptions(fd int, v4, group bool) error {
 	var errs []error
-	level, recverr, freebind, discover, probe := unix.SOL_IP, unix.IP_RECVERR, unix.IP_FREEBIND, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE
+	level, recverr, freebind := unix.SOL_IP, unix.IP_RECVERR, unix.IP_FREEBIND
+	discover, probe := unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE
 	if !v4 {
-		level, recverr, freebind, discover, probe = unix.SOL_IPV6, unix.IPV6_RECVERR, unix.IPV6_FREEBIND, unix.IPV6_MTU_DISCOVER, unix.IPV6_PMTUDISC_PROBE
+		level, recverr, freebind = unix.SOL_IPV6, unix.IPV6_RECVERR, unix.IPV6_FREEBIND
+		discover, probe = unix.IPV6_MTU_DISCOVER, unix.IPV6_PMTUDISC_PROBE
 		errs = append(errs, unix.SetsockoptInt(fd, level, unix.IPV6_V6ONLY, 1))
 	}
 	errs = append(errs, unix.SetsockoptInt(fd, level, freebind, 1))

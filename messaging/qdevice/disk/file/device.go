@@ -83,7 +83,8 @@ func New(cfg Config) (*Device, error) {
 		cfg.Open = func() (Store, error) {
 			s, direct, err := Open(cfg.Path)
 			if err == nil && !direct {
-				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: if it is on NFS, use the mount option noac",
+				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: "+
+					"if it is on NFS, use the mount option noac",
 					"path", cfg.Path)
 			}
 			return s, err

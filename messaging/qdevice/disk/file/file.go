@@ -44,7 +44,9 @@ func Open(path string) (s Store, direct bool, err error) {
 			err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
-		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)",
+		return nil, false, fmt.Errorf("file: cannot open the quorum disk: %w "+
+			"(the systemd unit may lack access to the device: "+
+			"run systemctl daemon-reload, then start messagingd again)",
 			err)
 	}
 	if err != nil {
