@@ -86,7 +86,8 @@ func DefaultTimeouts() Timeouts {
 func (t Timeouts) Check() error {
 	switch {
 	case t.Watchdog < 2*time.Second || t.Loop < time.Second || max(t.Watchdog, t.Allocate, t.Loop, t.MsgWait) > maxTimeout:
-		return errors.New("the watchdog timeout must be at least 2s, the loop timeout must be at least 1s, and no timeout may exceed an hour")
+		return errors.New("the watchdog timeout must be at least 2s, the loop timeout must be at least 1s, " +
+			"and no timeout may exceed an hour")
 	case t.MsgWait < t.Watchdog+2*time.Second:
 		return fmt.Errorf("msgwait (%v) must exceed the watchdog timeout (%v) by at least 2s: make it twice as long", t.MsgWait, t.Watchdog)
 	}
@@ -167,7 +168,8 @@ func Parse(b []byte, sectorSize int) (Table, error) {
 	case raw.Version != version:
 		return Table{}, fmt.Errorf("unsupported SBD header version %d (expected %d)", raw.Version, version)
 	case int64(raw.SectorSize) != int64(sectorSize):
-		return Table{}, fmt.Errorf("the disk was formatted with sectors of %d bytes but has %d-byte sectors on this node; format it again", raw.SectorSize, sectorSize)
+		return Table{}, fmt.Errorf("the disk was formatted with sectors of %d bytes "+
+			"but has %d-byte sectors on this node; format it again", raw.SectorSize, sectorSize)
 	}
 	seconds := func(n uint32) time.Duration { return time.Duration(n) * time.Second }
 	t := Table{Header: Header{

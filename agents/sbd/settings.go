@@ -159,15 +159,19 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 	case len(its.Devices()) == 0:
 		say(true, "the sbd daemon is not started, because its diskless mode (no SBD_DEVICE) does not work with Quorate; "+
 			"set the cluster option stonith-watchdog-timeout instead")
-		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
+		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: "+
+			"the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
 	default:
-		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
+		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: "+
+			"sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
 			"to avoid that, set SBD_DEVICE in /etc/default/quorate so that lrmd watches the disks instead")
-		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"), "SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd delays resources until sbd is running; "+
-			"set both this variable and SBD_PACEMAKER to no")
+		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"),
+			"SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd delays resources until sbd is running; "+
+				"set both this variable and SBD_PACEMAKER to no")
 		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a hung node counts as fenced although it may keep running")
 		return true, remarks
 	}
-	say(dog != "" && dog != "/dev/watchdog" && ours["WATCHDOG_DEVICE"] == "", "SBD_WATCHDOG_DEV has no effect: set WATCHDOG_DEVICE in /etc/default/quorate")
+	say(dog != "" && dog != "/dev/watchdog" && ours["WATCHDOG_DEVICE"] == "",
+		"SBD_WATCHDOG_DEV has no effect: set WATCHDOG_DEVICE in /etc/default/quorate")
 	return false, remarks
 }

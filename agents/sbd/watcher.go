@@ -29,7 +29,8 @@ var (
 	ErrSilent   = errors.New("the disk does not answer in time")
 	errClaiming = errors.New("this node is still claiming a slot on the disk")
 	errDelayed  = errors.New("this node is waiting for SBD_DELAY_START before it claims a slot on the disk")
-	errStale    = errors.New("the disk holds a poison pill that was written before this node started; the pill will be cleared after msgwait")
+	errStale    = errors.New("the disk holds a poison pill that was written before this node started; " +
+		"the pill will be cleared after msgwait")
 	// ErrUnclean means that the node was fenced and may not start until an administrator
 	// clears its mailbox.
 	ErrUnclean = errors.New("this node was fenced, and SBD_STARTMODE is clean: to let it rejoin, run quorate sbd message LOCAL clear")

@@ -18,7 +18,12 @@ import (
 // clusterMonActions returns the actions of the ClusterMon agent. It keeps crm_mon
 // running, which writes a status page and can call an external agent.
 func clusterMonActions() map[string]action {
-	return map[string]action{"start": clusterMonStart, "stop": clusterMonStop, "monitor": clusterMonMonitor, "validate-all": clusterMonValidate}
+	return map[string]action{
+		"start":        clusterMonStart,
+		"stop":         clusterMonStop,
+		"monitor":      clusterMonMonitor,
+		"validate-all": clusterMonValidate,
+	}
 }
 
 func (c *Call) clusterMonFile(kind string) string {

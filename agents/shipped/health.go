@@ -132,7 +132,8 @@ func smartHealth() sensor {
 				drives: strings.Fields(c.param("drives", "/dev/sda")), types: strings.Fields(c.param("devices", "")),
 			}
 			if len(s.types) > 0 && len(s.types) != len(s.drives) {
-				return nil, fmt.Errorf("the \"devices\" parameter lists %d device types, but there are %d drives", len(s.types), len(s.drives))
+				return nil, fmt.Errorf("the \"devices\" parameter lists %d device types, but there are %d drives",
+					len(s.types), len(s.drives))
 			}
 			return s.measure, c.parseIntParams(map[string]*int{
 				"temp_lower_limit": &s.low,

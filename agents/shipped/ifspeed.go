@@ -67,7 +67,8 @@ func (t sysfsNet) speed(name string) int {
 	for _, path := range below {
 		port := strings.TrimPrefix(filepath.Base(path), "lower_")
 		const forwarding = "3"
-		uplink := slices.Contains(t.uplinks, port) || slices.Contains(t.uplinks, "detect") && read("brif/"+port+"/designated_bridge") == root
+		uplink := slices.Contains(t.uplinks, port) ||
+			slices.Contains(t.uplinks, "detect") && read("brif/"+port+"/designated_bridge") == root
 		if root == "" || uplink && read("brif/"+port+"/state") == forwarding {
 			n := t.speed(port)
 			sum, fastest = sum+n, max(fastest, n)

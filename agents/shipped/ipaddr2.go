@@ -363,7 +363,8 @@ func (c *Call) removeAddress(a address, index int) error {
 		if a.ip.Is4() && l.Flags&unix.IFA_F_SECONDARY == 0 {
 			c.promoteSecondaries(link.Attrs().Name)
 		}
-		if err := netlink.AddrDel(link, &netlink.Addr{IPNet: l.IPNet, Label: l.Label}); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		assigned := &netlink.Addr{IPNet: l.IPNet, Label: l.Label}
+		if err := netlink.AddrDel(link, assigned); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
 			return err
 		}
 	}

@@ -67,7 +67,8 @@ func (c *Class) checkStopped(ctx context.Context, name, result string) agents.Re
 		return errorResult("stop", err)
 	}
 	if isActive(u) {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)

@@ -224,7 +224,8 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		return errorResult(verb, err)
 	}
 	if !isActive(u) {
-		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	c.activations.observe(name, u, false)
 	return agents.Result{}

@@ -67,7 +67,8 @@ func schemaHint(root *etree.Element, lines document.Lines) (Hint, bool) {
 	}
 	bare := document.Clone(root)
 	document.Unset(bare, "validate-with")
-	text := fmt.Sprintf("cib: validate-with is missing, so the CIB is read as %s: set validate-with=%[1]q, or run cibadmin --upgrade --force",
+	text := fmt.Sprintf("cib: validate-with is missing, so the CIB is read as %s: "+
+		"set validate-with=%[1]q, or run cibadmin --upgrade --force",
 		schema.Of(bare))
 	if ok {
 		text = fmt.Sprintf("cib: there is no schema %s: set validate-with=%q", with, schema.Of(bare))

@@ -93,7 +93,8 @@ func (c *checker) checkLocations() {
 		at := place{rsc, strings.ToLower(node)}
 		if slices.Contains(scores[at], -n) && (n == infinity || n == -infinity) {
 			c.addHint(e,
-				"another location constraint gives %s the opposite score on %s: -INFINITY wins, so %s never runs there: remove one of the constraints",
+				"another location constraint gives %s the opposite score on %s: "+
+					"-INFINITY wins, so %s never runs there: remove one of the constraints",
 				rsc, node, rsc)
 		}
 		scores[at] = append(scores[at], n)
@@ -146,7 +147,8 @@ func (c *checker) checkAsymmetricCluster() {
 		}
 		if !found {
 			c.addHint(r,
-				"symmetric-cluster is false and no location constraint allows this resource on any node, so it never runs: add one with a positive score")
+				"symmetric-cluster is false and no location constraint allows this resource on any node, "+
+					"so it never runs: add one with a positive score")
 		}
 	}
 }
@@ -172,7 +174,8 @@ func (c *checker) checkColocations() {
 		key := strings.Join(append(pair, document.Get(e, "node-attribute")), "\x00")
 		if slices.Contains(scores[key], -n) {
 			c.addHint(e,
-				"another colocation constraint gives %s and %s the opposite score, so one of them never runs: remove one of the constraints",
+				"another colocation constraint gives %s and %s the opposite score, so one of them never runs: "+
+					"remove one of the constraints",
 				rsc, with)
 		}
 		scores[key] = append(scores[key], n)

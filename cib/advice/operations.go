@@ -40,7 +40,8 @@ func (c *checker) checkOperations() {
 			}
 		}
 		if once != nil && !watched {
-			c.addHint(once, "interval=%q: this monitor runs only as a probe, so failures of the resource go undetected: give it an interval such as 10s",
+			c.addHint(once, "interval=%q: this monitor runs only as a probe, "+
+				"so failures of the resource go undetected: give it an interval such as 10s",
 				document.Get(once, "interval"))
 		}
 	}

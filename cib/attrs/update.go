@@ -90,7 +90,8 @@ func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, e
 		return Timer{}, nil // the attribute does not exist, so there is nothing to dampen
 	}
 	if !known && !up.Delete && !t.hasRoom() {
-		return Timer{}, fmt.Errorf("%w: cannot create %q, because %d attributes already exist; delete some first", ErrFull, name, MaxEntries)
+		return Timer{}, fmt.Errorf("%w: cannot create %q, because %d attributes already exist; delete some first",
+			ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
 		// Failing to store the dampening delay is an error only for a new attribute. An existing attribute is

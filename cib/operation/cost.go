@@ -43,7 +43,8 @@ func CheckCost(root *etree.Element, req cib.Request) error {
 	}
 	if n := len(diff.Child); n*longest > maxComparisons {
 		return &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf(
-			"A patchset of %d changes is too expensive for a CIB in which an element has %d children: replace that element instead", n, longest)}
+			"A patchset of %d changes is too expensive for a CIB in which an element has %d children: "+
+				"replace that element instead", n, longest)}
 	}
 	return nil
 }

@@ -33,7 +33,8 @@ var deviceParameters = []Option{
 		Type:   Select,
 		Values: []string{"dynamic-list", "static-list", "status", "none"},
 		UsedBy: usedByFencing,
-		Text:   "How to determine which nodes the device can fence; the default is static-list if pcmk_host_list or pcmk_host_map is set, and otherwise depends on the agent",
+		Text: "How to determine which nodes the device can fence; " +
+			"the default is static-list if pcmk_host_list or pcmk_host_map is set, and otherwise depends on the agent",
 	},
 	{
 		Name:    "pcmk_delay_max",

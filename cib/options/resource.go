@@ -18,7 +18,8 @@ var metaAttributes = []Option{
 		Default: "true",
 		Since:   "2.1.0",
 		UsedBy:  usedByScheduler,
-		Text:    "Default influence of the resource's colocation constraints: whether it may cause the resources it is colocated with to move",
+		Text: "Default influence of the resource's colocation constraints: " +
+			"whether it may cause the resources it is colocated with to move",
 	},
 	{
 		Name:     "target-role",
@@ -265,7 +266,8 @@ var operationAttributes = []Option{
 		Values:   []string{"ignore", "block", "stop", "restart", "fence", "standby", "demote", "restart-container"},
 		keywords: []string{"nothing", "migrate"},
 		UsedBy:   usedByScheduler,
-		Text:     "What to do when the operation fails; the default is restart, except that a failed stop defaults to fence, or to block if fencing is disabled",
+		Text: "What to do when the operation fails; " +
+			"the default is restart, except that a failed stop defaults to fence, or to block if fencing is disabled",
 	},
 	{
 		Name:    "enabled",

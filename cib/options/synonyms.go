@@ -56,8 +56,9 @@ func (c Cluster) overriddenSynonyms() []Problem {
 		at := slices.IndexFunc(o.allSpellings, func(n string) bool { _, has := c.values[n]; return has })
 		if v := c.values[name]; at >= 0 && c.values[o.allSpellings[at]] != v {
 			newer := o.allSpellings[at]
-			out = append(out, Problem{"", name, v, fmt.Sprintf("%s=%s has no effect, because %s=%s sets the same option: delete one of them",
-				name, v, newer, c.values[newer])})
+			text := fmt.Sprintf("%s=%s has no effect, because %s=%s sets the same option: delete one of them",
+				name, v, newer, c.values[newer])
+			out = append(out, Problem{"", name, v, text})
 		}
 	}
 	return out

@@ -9,11 +9,13 @@ package options
 func Unsupported(class, provider, typ string) string {
 	switch {
 	case class == "nagios":
-		return "the class nagios is not supported: call the plugin from the monitor action of an OCF agent, such as monitor_scripts of ocf:heartbeat:VirtualDomain"
+		return "the class nagios is not supported: call the plugin from the monitor action of an OCF agent, " +
+			"such as monitor_scripts of ocf:heartbeat:VirtualDomain"
 	case class == "upstart":
 		return "the class upstart is not supported: use systemd:" + typ
 	case class == "ocf" && provider == "pacemaker" && (typ == "controld" || typ == "o2cb"):
-		return "ocf:pacemaker:" + typ + " is not supported, since its daemon needs corosync's own libraries: mount the file system on one node at a time, and share it by NFS"
+		return "ocf:pacemaker:" + typ + " is not supported, since its daemon needs corosync's own libraries: " +
+			"mount the file system on one node at a time, and share it by NFS"
 	}
 	return ""
 }

@@ -268,7 +268,8 @@ func childrenAlign(was, is []etree.Token) bool {
 		if keyOf(t) != keyOf(was[i]) {
 			return false
 		}
-		if e, ok := t.(*etree.Element); ok && mustRecreate(was[i].(*etree.Element), e) { //nolint:forcetypeassert // equal keys imply equal types
+		//nolint:forcetypeassert // equal keys imply equal types
+		if e, ok := t.(*etree.Element); ok && mustRecreate(was[i].(*etree.Element), e) {
 			return false
 		}
 	}
@@ -293,7 +294,8 @@ func (m *diffBuilder) matchChildren(now *[]etree.Token, first, tail int, wanted 
 			continue
 		}
 		free[k] = queue[1:]
-		if e, ok := t.(*etree.Element); ok && mustRecreate(queue[0].(*etree.Element), e) { //nolint:forcetypeassert // equal keys imply equal types
+		//nolint:forcetypeassert // equal keys imply equal types
+		if e, ok := t.(*etree.Element); ok && mustRecreate(queue[0].(*etree.Element), e) {
 			*now = m.remove(*now, queue[0])
 			continue
 		}

@@ -58,7 +58,8 @@ func convertPermission(e *etree.Element, note func(string)) {
 	case has(old, "ref"):
 		document.Set(e, "reference", document.Get(old, "ref"))
 		if limited {
-			note("INFO: ACL permission " + document.ID(old) + ": a permission with ref cannot be limited to an attribute, so it now applies to the whole element")
+			note("INFO: ACL permission " + document.ID(old) +
+				": a permission with ref cannot be limited to an attribute, so it now applies to the whole element")
 		}
 	case has(old, "tag"):
 		document.Set(e, "object-type", document.Get(old, "tag"))

@@ -308,7 +308,9 @@ func (e *Engine) executeReport(a step.Action) {
 	case step.Log:
 		e.cfg.Log.Log(e.ctx, level(x.Level), x.Msg, x.Attrs...) //nolint:sloglint // people and tools search for Pacemaker's wording
 	case step.StateChanged:
-		e.cfg.Log.Info("State transition "+string(x.From)+" -> "+string(x.To), "from", x.From, "to", x.To, "input", x.Input, "cause", x.Cause) //nolint:sloglint // as above
+		//nolint:sloglint // as above
+		e.cfg.Log.Info("State transition "+string(x.From)+" -> "+string(x.To),
+			"from", x.From, "to", x.To, "input", x.Input, "cause", x.Cause)
 		if o := e.cfg.Observer; o != nil {
 			o.State(string(x.From), string(x.To))
 		}

@@ -124,7 +124,8 @@ func (a *alarms) armLocked() {
 	a.armed = a.queue[0].at
 	var spec unix.ItimerSpec
 	spec.Value = unix.NsecToTimespec(max(int64(a.armed-time.Since(a.start)), 1))
-	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // the system call takes a pointer
+	//nolint:gosec // the system call takes a pointer
+	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 
 // afterFunc creates an alarm that calls f once d has passed.

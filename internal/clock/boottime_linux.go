@@ -75,7 +75,8 @@ func readBoottime() time.Duration {
 	var ts unix.Timespec
 	// Use RawSyscall, because the call does not block. An ordinary system call would
 	// notify the Go scheduler and wake the sysmon thread.
-	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0) //nolint:gosec // the system call takes a pointer
+	//nolint:gosec // the system call takes a pointer
+	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0)
 	invariant.Check(errno == 0, "CLOCK_BOOTTIME must be readable: %v", errno)
 	return time.Duration(ts.Nano())
 }

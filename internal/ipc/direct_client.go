@@ -76,7 +76,9 @@ func (c *DirectConn) Invoke(ctx context.Context, method string, req, reply any, 
 	return conn.Invoke(ctx, method, req, reply, opts...)
 }
 
-func (c *DirectConn) sharedStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c *DirectConn) sharedStream(
+	ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	conn, err := c.shared()
 	if err != nil {
 		return nil, err
@@ -85,7 +87,9 @@ func (c *DirectConn) sharedStream(ctx context.Context, desc *grpc.StreamDesc, me
 }
 
 // NewStream starts a stream, on its own socket if possible.
-func (c *DirectConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c *DirectConn) NewStream(
+	ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	if !desc.ClientStreams || !desc.ServerStreams || slices.ContainsFunc(opts, affectsStream) {
 		return c.sharedStream(ctx, desc, method, opts...)
 	}

@@ -45,7 +45,8 @@ func (t ErrorTable) ToStatus(err error) error {
 			return StatusError(row.Code, row.Reason, err.Error(), nil)
 		}
 	}
-	if _, ok := err.(interface{ GRPCStatus() *status.Status }); ok { //nolint:errorlint // a wrapped status comes from another call and must not be forwarded
+	//nolint:errorlint // a wrapped status comes from another call and must not be forwarded
+	if _, ok := err.(interface{ GRPCStatus() *status.Status }); ok {
 		return err
 	}
 	switch {

@@ -25,7 +25,11 @@ type Tunnel struct {
 // ServeTunnel returns a Tunnel that serves srv until it is closed.
 func ServeTunnel(srv *Server) *Tunnel {
 	closed := make(chan struct{})
-	t := &Tunnel{srv: srv, served: make(chan struct{}), lis: tunnelListener{make(chan net.Conn), closed, sync.OnceFunc(func() { close(closed) })}}
+	t := &Tunnel{
+		srv:    srv,
+		served: make(chan struct{}),
+		lis:    tunnelListener{make(chan net.Conn), closed, sync.OnceFunc(func() { close(closed) })},
+	}
 	go func() {
 		defer close(t.served)
 		_ = srv.Serve(t.lis) // returns only after Close

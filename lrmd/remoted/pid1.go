@@ -52,7 +52,8 @@ func AsFirstProcess() int {
 func startChild() (*os.Process, error) {
 	// A container restart counts as a reboot, even if /run still has its old content.
 	tree := paths.Tree{Root: os.Getenv(paths.RootVariable)}
-	if err := errors.Join(link.WriteHold(tree.RemoteHold(), link.Hold{}), os.RemoveAll(filepath.Join(tree.RunDir(), "remoted"))); err != nil {
+	holdErr := link.WriteHold(tree.RemoteHold(), link.Hold{})
+	if err := errors.Join(holdErr, os.RemoveAll(filepath.Join(tree.RunDir(), "remoted"))); err != nil {
 		return nil, err
 	}
 	text, _ := os.ReadFile(initEnv) // most images do not have this file

@@ -17,7 +17,8 @@ import (
 var ErrSchema = errors.New("simulate: the configuration is not valid")
 
 // noSchema is the warning for a CIB that has schema validation disabled.
-const noSchema = `Schema validation of configuration is disabled (support for validate-with set to "none" is deprecated and will be removed in a future release)`
+const noSchema = `Schema validation of configuration is disabled ` +
+	`(support for validate-with set to "none" is deprecated and will be removed in a future release)`
 
 // Prepare readies a CIB for scheduling: it adds a missing status section and upgrades the CIB to
 // the newest schema. It calls warn for each validation error and for each setting that the upgrade
@@ -36,14 +37,16 @@ func Prepare(cib *etree.Element, warn func(string)) (*etree.Element, error) {
 	}
 	switch {
 	case errors.Is(err, schema.ErrUnknownSchema):
-		warn(fmt.Sprintf("crm_simulate: validate-with=%q is not a known schema: set it to a schema from pacemaker-1.0 to %s", with, schema.Newest()))
+		warn(fmt.Sprintf("crm_simulate: validate-with=%q is not a known schema: "+
+			"set it to a schema from pacemaker-1.0 to %s", with, schema.Newest()))
 		return nil, fmt.Errorf("%w: %w", ErrSchema, err)
 	case err != nil && up.Stuck != "":
 		warn(fmt.Sprintf("Cannot upgrade configuration (claiming %s schema) to at least %s because it would not upgrade past %s",
 			with, schema.Newest(), up.Stuck))
 		return nil, fmt.Errorf("%w: %w", ErrSchema, err)
 	case err != nil:
-		warn(fmt.Sprintf("Cannot upgrade configuration (claiming %s schema) to at least %s because it does not validate with any schema from %s to the latest",
+		warn(fmt.Sprintf("Cannot upgrade configuration (claiming %s schema) to at least %s "+
+			"because it does not validate with any schema from %s to the latest",
 			with, schema.Newest(), with))
 		return nil, fmt.Errorf("%w: %w", ErrSchema, err)
 	case with == "none":

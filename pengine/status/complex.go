@@ -78,7 +78,9 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	c.sortTopLevel()
 	if c.Options.FencingEnabled && !c.HaveFencing {
 		c.errorf(
-			"resource start-up disabled since no fencing resources have been defined. Either configure some or disable fencing with the fencing-enabled option. NOTE: Clusters with shared data need fencing to ensure data integrity.",
+			"resource start-up disabled since no fencing resources have been defined. " +
+				"Either configure some or disable fencing with the fencing-enabled option. " +
+				"NOTE: Clusters with shared data need fencing to ensure data integrity.",
 		)
 	}
 }

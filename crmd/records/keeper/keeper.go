@@ -104,7 +104,8 @@ func (r reader) withAccess(ctx context.Context, f func(records.Access) error) er
 func (r reader) withHistoryAccess(ctx context.Context, f func(records.Access) error) error {
 	return r.withAccess(ctx, func(a records.Access) error {
 		if a.Blind {
-			return fmt.Errorf("%w to read the history: this requires read access to all nodes, resources, constraints and options", crmd.ErrDenied)
+			return fmt.Errorf("%w to read the history: "+
+				"this requires read access to all nodes, resources, constraints and options", crmd.ErrDenied)
 		}
 		return f(a)
 	})

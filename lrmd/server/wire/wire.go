@@ -120,7 +120,11 @@ func ToSnapshot(p *lrmdv1.Snapshot) lrmd.Snapshot {
 	}
 	for _, i := range p.GetInstances() {
 		s.Instances = append(s.Instances, lrmd.Instance{
-			Resource: i.GetResource(), Agent: ToAgent(i.GetAgent()), Params: i.GetParams(), Failed: i.GetFailed(), Disowned: i.GetDisowned(),
+			Resource: i.GetResource(),
+			Agent:    ToAgent(i.GetAgent()),
+			Params:   i.GetParams(),
+			Failed:   i.GetFailed(),
+			Disowned: i.GetDisowned(),
 		})
 	}
 	return s

@@ -207,7 +207,8 @@ const table = "cables"
 // match any of them are dropped.
 func (n *Node) Rules(rules ...string) error {
 	var b strings.Builder
-	b.WriteString("table inet " + table + "; delete table inet " + table + "; table inet " + table + " { chain in { type filter hook prerouting priority -300; ")
+	b.WriteString("table inet " + table + "; delete table inet " + table + "; table inet " + table +
+		" { chain in { type filter hook prerouting priority -300; ")
 	for _, r := range rules {
 		b.WriteString(r + " drop; ")
 	}

@@ -88,7 +88,11 @@ func (n *Node) create(ctx context.Context) error {
 		return n.disableJournalRateLimit() // not a Quorate image, so there are no users to create
 	}
 	// Run the steps that the installer would run on a live machine.
-	for _, c := range [][]string{{"systemd-sysusers", "--root=" + n.Root(), "quorate.conf"}, {"systemd-tmpfiles", "--root=" + n.Root(), "--create", "quorate.conf"}} {
+	installSteps := [][]string{
+		{"systemd-sysusers", "--root=" + n.Root(), "quorate.conf"},
+		{"systemd-tmpfiles", "--root=" + n.Root(), "--create", "quorate.conf"},
+	}
+	for _, c := range installSteps {
 		if out, err := exec.CommandContext(ctx, c[0], c[1:]...).CombinedOutput(); err != nil {
 			return fmt.Errorf("lab: %s: %s: %w\n%s", n.Name, c[0], err, out)
 		}
@@ -218,7 +222,9 @@ func (n *Node) startSupervisor() (int, error) {
 	}
 	defer console.Close()
 	groups := makeGroups(n.lab.dir, n.Name)
-	args := append([]string{"-c", `for g; do [ "$g" = -- ] && break; echo $$ >"$g"; done; while [ "$1" != -- ]; do shift; done; shift; exec "$@"`, "spawn"}, groups...)
+	const script = `for g; do [ "$g" = -- ] && break; echo $$ >"$g"; done; ` +
+		`while [ "$1" != -- ]; do shift; done; shift; exec "$@"`
+	args := append([]string{"-c", script, "spawn"}, groups...)
 	args = append(args, "--", "systemd-nspawn", "--quiet", "--directory="+n.Root(), "--register=no", "--keep-unit",
 		"--machine="+n.Name, "--hostname="+n.Name, "--private-network", "--link-journal=no", "--console=read-only",
 		"--capability=CAP_NET_ADMIN,CAP_NET_RAW,CAP_SYS_NICE,CAP_IPC_LOCK,CAP_SYS_BOOT",

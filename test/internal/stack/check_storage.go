@@ -82,7 +82,8 @@ func (w *world) noteTakeover(m *machine, instance string, promotes bool) {
 // the action then. Even a node that knows it was fenced may run a start that was requested earlier. It stops the
 // service afterward.
 func (w *world) checkDisks(m *machine, instance string) {
-	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced || w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
+	if m.hasDisks() || !m.isHealthy() || m.managingNode().controller.said.isFenced ||
+		w.isSplit() || w.now < m.storage.cutOffAt+cutOffNewsTime {
 		return
 	}
 	pending := func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending && e.Action != "on" }

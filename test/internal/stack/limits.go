@@ -76,7 +76,8 @@ func (m *machine) limitOfRestart(r *resource, startedAt time.Duration) string {
 // limitOfSecondFencing is called when a node is fenced although it is already off. It returns the known limitation
 // that explains this, or "" if there is none.
 func (w *world) limitOfSecondFencing(by, target *machine) string {
-	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() && showsFencingFailure(by, target, "may have rejoined another partition") {
+	if len(w.cfg.devices) > 1 && by.procs[controllerDaemon].alive() &&
+		showsFencingFailure(by, target, "may have rejoined another partition") {
 		return limitSecondFencing
 	}
 	// The remaining limitations apply only if some controller did not see the node go down, and must learn that from
