@@ -45,9 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the fallback value of OCF_ROOT. Normally, OCF_ROOT is the parent of the agent's
-	// resource.d directory. If the OCF shell library is not installed there, Root is used. If Root
-	// lacks the library too, /usr/lib/ocf is used.
+	// Root is the fallback for OCF_ROOT, the environment variable that tells an agent where to find the OCF shell
+	// library. OCF_ROOT is set to the first of these directories that contains the library: the parent of the
+	// agent's resource.d directory, then Root. If neither does, OCF_ROOT is /usr/lib/ocf.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string

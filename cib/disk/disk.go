@@ -252,7 +252,8 @@ func (s *Store) SetMark(m Mark) {
 	s.mark, s.consistent = m, false
 }
 
-// AddMarked is like [Store.Add], and stores each version atomically with its mark.
+// AddMarked is like [Store.Add], but also stores the caller's metadata (a [Mark]) with each version. A version and
+// its metadata are written atomically, so a crash cannot leave one without the other.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
 	if !s.consistent || s.log.part != nil && !s.log.isStillInDir() || s.Lost() {

@@ -107,8 +107,12 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	return out
 }
 
-// chooseParents chooses one parent for each resource. If the change puts a resource in one
-// place and the target document has it in another, the change wins.
+// chooseParents decides where each resource belongs in the merged configuration. It maps each resource ID to the
+// member element that marks that position.
+//
+// A resource can have two positions, for example if the change being merged moved it into one group while the
+// target document has it in another. In that case, chooseParents records a conflict and uses the position that the
+// change added.
 func (m *merger) chooseParents(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {

@@ -7,8 +7,9 @@ package history
 // the resource is still running.
 func (n *Node) DropUnconfirmed(id string) { delete(n.unconfirmed, id) }
 
-// HasOnlyFailed reports whether a failed probe or stop is the only reason to think that a resource may be active. Such
-// a resource has no history and was never seen active.
+// HasOnlyFailed reports whether all that is known about a resource on this node is that a probe or stop failed.
+// That is the case if the resource has no operation history and was never seen running. The resource may still be
+// active, because the failed operation did not show that it is stopped.
 func (n *Node) HasOnlyFailed(id string) bool {
 	i := n.instances[id]
 	return n.resources[id] == nil && i.Failed && !i.Known()

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The controller's last feed before a network partition fails with a driver error. The other nodes still
-// expect this node to reset, so the SBD watcher must not go on feeding the watchdog without the controller.
+// The watchdog must still reset the node if the controller's last attempt to feed it failed with a driver error. A
+// controller stops feeding the watchdog when its node is cut off, and the other nodes then assume that the node
+// resets. The failed attempt therefore must not cause the SBD disk watcher to take over feeding the watchdog.
 func TestWatchdogStillFiresAfterControllerFeedFails(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.advance(5*time.Second, nil, m.feed, m.vouch)

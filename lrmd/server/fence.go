@@ -29,8 +29,9 @@ type Power struct {
 	Reset func() error
 	// Feed feeds the watchdog and returns its name.
 	Feed func(timeout time.Duration) (string, error)
-	// Vouch records the node's health and returns the name of the program that monitors
-	// its SBD disks.
+	// Vouch passes the controller's report on this node's health to the SBD disk watcher. It returns the name of
+	// the program that watches this node's SBD disks for poison pills, or "" if no program can be relied on to do
+	// so.
 	Vouch func(lrmd.Standing) (string, error)
 	// Alert starts an alert agent.
 	Alert func(lrmd.Alert) error

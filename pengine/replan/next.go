@@ -145,8 +145,9 @@ func (n *planner) findBlockedSets() {
 	}
 }
 
-// block prevents new actions for the sets of related resources that the given action
-// affects.
+// block keeps new actions for a's resource, and for all resources related to it, out of the plan (see
+// [relations.affectedSets]). If a is a node action such as fencing or shutdown, block also keeps out new node
+// actions for that node. If a has already finished, block requests another scheduler run.
 func (n *planner) block(a *trackedAction) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.affectedSets(a.src) {

@@ -131,9 +131,13 @@ func (s *scheduler) awaitRemovedReplicas() {
 	}
 }
 
-// banFutureContainers handles resources that are configured to launch a guest node, but cannot do so yet because a
-// removed node still uses the guest's name. It bans them from remote and guest nodes in advance. Otherwise one of
-// them might start there, and would have to move once it becomes a guest's container.
+// banFutureContainers bans resources that will soon run a guest node, such as virtual machines, from all remote
+// and guest nodes.
+//
+// A resource that runs a guest node (the guest's container) may run only on a cluster node. While the creation of
+// the guest node is postponed, for example because a removed node still has the same name, the resource is not yet
+// treated as a container. Without the ban, the resource could start on a remote node and would have to move as
+// soon as the guest node is created.
 func (s *scheduler) banFutureContainers() {
 	for _, id := range s.c.Postponed {
 		if r := s.of[s.c.FindResource(id, status.MatchExact)]; r != nil && r.Variant == status.Primitive {

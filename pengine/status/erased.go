@@ -80,10 +80,12 @@ func (c *Cluster) isProbedOn(historyID string, n *Node) bool {
 	return c.IsConfigured(historyID, r != nil && r.InBundle() && r.Top(true).Bundle.HasNode(n))
 }
 
-// withAssumedHistories returns the node_state to unpack for a node. A node may list a resource as active although
-// the resource has no history there and is no longer configured. In that case, the result is a copy of the
-// node_state in which the resource appears as started. If the node is known to be down, the node_state is returned
-// unchanged.
+// withAssumedHistories adds a simulated start to the history of each resource in n.removedUnprobed, so that the
+// scheduler stops the resource. The node reports these resources as active, but they cannot be probed, because
+// they have been removed from the configuration. A resource whose history already shows its state is skipped.
+//
+// The state argument is the node's node_state element. It is never modified; the additions are made in a copy.
+// Nothing is added if the node is known to be down.
 func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Element {
 	if len(n.removedUnprobed) == 0 || !n.Online && !n.Unclean || document.At(state, "lrm", "lrm_resources") == nil {
 		return state

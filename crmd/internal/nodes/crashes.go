@@ -24,7 +24,8 @@ type crashHistory struct {
 	unjoined  int             // the number of deaths since a controller last completed a join
 	grace     Mark            // when the grace period began
 	startedAt time.Duration   // when the current controller entered the group
-	// evacuation is when the node's evacuation began or last made progress. It is set only during an evacuation.
+	// evacuation is set while the DC moves all resources off the node (see [Record.Evacuating]). It holds the time
+	// at which the DC began to move them, or the last time that it made progress.
 	evacuation Mark
 	operations string // see [Record.NoteOperations]
 }

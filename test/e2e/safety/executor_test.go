@@ -85,7 +85,7 @@ func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestServiceRunsOnceIfTargetShutsDownDuringMigration(t *testing.T) {
+func TestServiceIsActiveOnOneNodeAfterMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)
 	c.pause(2 * time.Second)

@@ -44,9 +44,10 @@ func TestOrderBeforeSecondRemoteNodeKeepsOneCopy(t *testing.T) {
 	})
 }
 
-// The service stays on node4 during a cold start. The connection is colocated with a dependent of the service, and has
-// no order.
-func TestConnectionBesideDependentKeepsOneCopy(t *testing.T) {
+// The service keeps running on the remote node node4 while the cluster restarts, and must not be started a second
+// time elsewhere. The connection resource of node4 is colocated with app, which is ordered after the service. No
+// order constraint links the connection to the service or to app.
+func TestServiceIsNotStartedTwiceIfRemoteConnectionIsColocatedWithItsDependent(t *testing.T) {
 	steps := func(colocation, discovery string) string {
 		return tracedRemote + tracedService + "location far svc 200: node4" +
 			"|load primitive app ocf:test:traced\nlocation near app 100: node3\norder needs Mandatory: svc app|idle" +

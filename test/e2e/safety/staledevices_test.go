@@ -101,7 +101,9 @@ func TestDeviceRemovedFromTopologyDuringDelayDoesNotCount(t *testing.T) {
 	}
 }
 
-// A node whose CIB daemon hangs must not use the former outlet when an administrator tests a corrected host map.
+// An administrator corrects the power outlet of node3 in pcmk_host_map from 4 to 3, and then fences node3
+// manually. Outlet 3 must be switched, even if node2, which runs the fence device, has missed the correction
+// because its CIB daemon hangs.
 func TestManualFencingUsesCorrectedOutletWhileCIBDaemonHangs(t *testing.T) {
 	for title, sig := range map[string]syscall.Signal{"control": syscall.SIGCONT, "hung": syscall.SIGSTOP} {
 		t.Run(title, func(t *testing.T) {
