@@ -168,6 +168,10 @@ func (l *Node) OnFail(f *wire.Fail) {
 //   - the guest's container, if it has been removed from the configuration;
 //   - the guest's connection, even if it is still configured, because it may be removed before the next probe.
 //
+// The result is false for a configured connection that has failed, because its remaining history would show a dead guest
+// as connected. That connection is probed again. If it is removed first, the node's list of active resources still
+// gets the guest fenced.
+//
 // The result is false after a failed stop, because deleting that failure is the way to confirm that rsc is down.
 func (l *machine) keepsGuestKnown(rsc string) bool {
 	r := l.history.Resource(rsc)
@@ -181,7 +185,7 @@ func (l *machine) keepsGuestKnown(rsc string) bool {
 	if !slices.ContainsFunc(l.Remotes(), isPart) {
 		return false
 	}
-	if r != nil && r.Agent.IsConnection() {
+	if r != nil && r.Agent.IsConnection() && (!r.Active() || l.keepsRemoteOnline(rsc)) {
 		return true
 	}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})

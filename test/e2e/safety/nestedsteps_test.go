@@ -164,6 +164,10 @@ func (c *cluster) runNestedStep(step string) {
 		c.stop(n)
 	case "start":
 		c.start(n)
+	case "term":
+		c.signalProcesses(3, rest, syscall.SIGTERM)
+	case "kill":
+		c.signalProcesses(3, rest, syscall.SIGKILL)
 	case "online":
 		c.awaitOnline(1, 2, 3)
 	case "drop":

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// A guest crashes while its container is unmanaged, and the container's monitor still succeeds. A cleanup must not make
+// the guest count as connected, because a resource that is ordered after the guest's service would then start.
+func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
+	const (
+		app     = "primitive app ocf:test:traced params needs=up.svc meta target-role=Stopped\nlocation near app inf: node2\n"
+		guest   = serviceInGuest + app + "order needs Mandatory: svc app|crm resource unmanage vm|idle"
+		crash   = "|sh kill -9 $(cat up.vm.node3); rm up.svc.*|sleep 8|crm resource start app|sleep 3|never start app"
+		cleanup = "|crm resource cleanup vm node3"
+	)
+	runNestedCases(t, map[string]string{
+		"control": guest + crash + "|sleep 8",
+		"cleanup": guest + crash + cleanup + "|sleep 8",
+	})
+}
+
+// A guest crashes while its container is unmanaged, and the monitor of its connection reports that. The guest must be
+// recovered once the container is managed again, even after a cleanup. The service has no monitor of its own.
+func TestLostGuestIsRecoveredAfterCleanup(t *testing.T) {
+	const (
+		guest  = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|crm resource unmanage vm|idle"
+		crash  = "|sh kill -9 $(cat up.vm.node3); rm up.svc.*|sleep 38"
+		resume = "|crm resource manage vm|event start svc"
+	)
+	runNestedCases(t, map[string]string{
+		"control": guest + crash + resume,
+		"cleanup": guest + crash + "|crm resource cleanup vm node3" + resume,
+	})
+}
