@@ -135,6 +135,11 @@ func (b bundleVariant) createProbe(n *node) bool {
 		}
 		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
+			if rep.remote.isReportedBy(n) {
+				// The replica was connected from this node until its history was erased. If the connection were probed
+				// only after the container, the plan in between would take the replica for lost and fence it.
+				continue
+			}
 			b.s.addOrdering(ordering{
 				first:      c,
 				firstKey:   c.key(taskStart),

@@ -131,6 +131,28 @@ func (s *scheduler) awaitRemovedReplicas() {
 	}
 }
 
+// keepRemovedAddressesForContainers makes the stop of a bundle's former IP address wait for the stops of that bundle's
+// containers on the same node. The cluster reaches a replica through its address, and needs it to stop the replica's
+// service. A removed address no longer belongs to a replica, so only its ID names the bundle.
+func (s *scheduler) keepRemovedAddressesForContainers() {
+	for _, address := range s.rscs {
+		at := strings.LastIndex(address.ID, "-ip-")
+		if at < 0 || !address.Is(status.Removed) || !s.c.IsRunByQuorate() {
+			continue
+		}
+		for _, n := range s.nodes {
+			if !n.IsGuest() || !strings.HasPrefix(n.Connection.Launcher.ID, address.ID[:at]+"-") {
+				continue
+			}
+			for _, stop := range s.of[n.Connection.Launcher].findTask(taskStop, nil, false) {
+				if stop.node != nil && stop.belongsInGraph() {
+					s.holdUntil(stop, address.findTask(taskStop, stop.node, true))
+				}
+			}
+		}
+	}
+}
+
 // banFutureContainers bans resources that will soon run a guest node, such as virtual machines, from all remote
 // and guest nodes.
 //

@@ -127,6 +127,7 @@ func runStages(
 		s.probeBeforeStoppingDependents,
 		s.awaitSourceStops,
 		s.keepRemovedNodesKnown,
+		s.keepRemovedAddressesForContainers,
 		s.probeBeforeStartupFencing,
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,

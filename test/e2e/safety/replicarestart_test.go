@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// The executor restarts on the node that holds the connection of a healthy replica. The replica must keep running.
+func TestReplicaSurvivesRestartOfExecutor(t *testing.T) {
+	const (
+		local  = tracedService + serviceBundle
+		remote = tracedRemote + local + "location far box 500: node4"
+		check  = "|sleep 8|idle|never stop"
+	)
+	runNestedCases(t, map[string]string{
+		"control crash":  local + "|kill lrmd" + check,
+		"control guest":  serviceInGuest + "|term lrmd" + check,
+		"cluster node":   local + "|term lrmd" + check,
+		"on remote node": remote + "|term lrmd" + check,
+	})
+}
+
+// The stack of a replica's host restarts while that host is in maintenance. A dependent elsewhere must keep running.
+func TestDependentOfReplicaSurvivesRestartOfStack(t *testing.T) {
+	const (
+		app     = "primitive app ocf:test:traced\nlocation near app inf: node2\n"
+		restart = "|crm node maintenance node3|idle|stop 3|start 3|sleep 12|crm node ready node3|idle|never stop"
+	)
+	runNestedCases(t, map[string]string{
+		"control guest": serviceInGuest + app + "order needs Mandatory: svc app" + restart,
+		"bundle":        tracedService + serviceBundle + app + "order needs Mandatory: box app" + restart,
+	})
+}
