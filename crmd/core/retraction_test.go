@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/fencing"
 )
 
 // The last node to shut down in maintenance mode must stop its SBD watcher and avoid a reset, even if it cannot
@@ -39,5 +40,23 @@ func TestLastNodeStopsSBDWatcherEvenIfCIBWriteFails(t *testing.T) {
 				t.Errorf("%s has kept its SBD watcher, and will be reset", last.name)
 			}
 		})
+	}
+}
+
+// Nodes that only vote receive no CIB writes. If they could get quorum by themselves, they would wait for the old
+// timeout.
+func TestWatchdogKeepsItsTimeoutWhileQuorumDependsOnStoppedNodes(t *testing.T) {
+	for stopped, want := range map[int]time.Duration{1: time.Minute, 2: 5 * time.Second} {
+		c := armedCluster(t, watchdogConfig())
+		last := c.nodes[0]
+		for _, n := range c.nodes[1 : 1+stopped] {
+			n.shutDown()
+			c.waitFor("the exit", time.Minute, n.hasLeft)
+		}
+		last.changeOption("stonith-watchdog-timeout", "120s")
+		c.runFor(30 * time.Second)
+		if got := fencing.Armed(last.core.view.NodeState("1")); got != want {
+			t.Errorf("with %d stopped nodes, the watchdog has a timeout of %v, want %v", stopped, got, want)
+		}
 	}
 }

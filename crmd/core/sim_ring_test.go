@@ -22,7 +22,7 @@ func (c *cluster) view(n *simNode) messaging.QuorumView {
 		}
 		v.Nodes = append(v.Nodes, messaging.Node{ID: o.id, Name: o.name, Votes: 1, Member: member})
 	}
-	v.Quorum = uint32(len(c.nodes)/2 + 1)
+	v.ExpectedVotes, v.Quorum = uint32(len(c.nodes)), uint32(len(c.nodes)/2+1)
 	if c.twoNode {
 		v.Quorum, v.Flags = 1, []string{"2Node"}
 	}
