@@ -67,6 +67,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	case m.Answer != nil:
 		c.calls.OnAnswer(m.Answer)
 		c.node.OnAnswer(from, m.Answer)
+		c.node.OnRetractionSeen(from, m.Answer)
 	case m.Forgotten != nil:
 		c.calls.OnForgotten(m.Forgotten)
 	default:

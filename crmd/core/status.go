@@ -33,10 +33,14 @@ func (c *Core) onAsk(a *wire.Ask) {
 		return
 	}
 	s := c.Status()
-	c.view.Send(&wire.Message{Answer: &wire.Answer{
+	answer := &wire.Answer{
 		ID: a.ID, Node: s.Node, NodeID: s.ID, DC: s.DC, State: s.State, Quorate: s.Quorate, Transition: s.Transition,
 		Idle: s.Idle, Version: s.Version, FeatureSet: s.FeatureSet,
-	}})
+	}
+	if !c.view.Stale {
+		answer.AdminEpoch, answer.Epoch = c.view.Version.AdminEpoch, c.view.Version.Epoch
+	}
+	c.view.Send(&wire.Message{Answer: answer})
 }
 
 // Peers returns the known cluster nodes.

@@ -48,6 +48,8 @@ func TestNodeThatRegainsQuorumDistrustsTheHistoryOfRemoteNodes(t *testing.T) {
 					c.modify("constraints", `<rsc_location id="no1" rsc="r1" node="far" score="-INFINITY"/>
 <rsc_location id="no2" rsc="r2" node="far" score="-INFINITY"/>`)
 					c.runFor(10 * time.Second)
+				} else { // Node2 takes the connection over before node1 can close it.
+					c.slow["r1 stop"], c.slow["r2 stop"] = time.Second/2, time.Second/2
 				}
 				c.winner = c.nodes[1]
 				c.split(map[int]int{1: 1})

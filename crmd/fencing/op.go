@@ -16,6 +16,8 @@ type step struct {
 	action   string
 	lenient  bool // a failure is ignored, as for the "on" that follows an "off"
 	onTarget bool // only the target can run the step
+	// The node and digest fields describe the latest run of the step. Rules can give each node its own parameters.
+	node, digest string
 }
 
 // needsEvidence reports whether the step relies on the target to reset itself.

@@ -97,9 +97,13 @@ func (c *Coordinator) updateDevices(o *op) bool {
 	isChanged := func(d Device) bool {
 		return d.Agent != planned[d.ID].Agent || !maps.Equal(d.Params, planned[d.ID].Params)
 	}
+	ranWithOtherParameters := slices.ContainsFunc(l.steps[:l.at], func(st step) bool {
+		now := c.deviceOn(st.node, st.device)
+		return c.DevicesOn != nil && st.digest != "" && st.digest != now.Digest()
+	})
 	configured, _ := c.LevelsOf(o.req.Target)
 	for _, level := range configured {
-		if includes(l.requiredDevices(), level) && slices.ContainsFunc(level, isChanged) {
+		if includes(l.requiredDevices(), level) && (ranWithOtherParameters || slices.ContainsFunc(level, isChanged)) {
 			l.restartWith(planSteps(l.withParameters(level), o.req.Action))
 			return true
 		}
@@ -131,6 +135,9 @@ func (l *level) isRestoringPower() bool {
 func (l *level) restartWith(steps []step) {
 	if l.currentStep() == nil {
 		l.at = 0
+	}
+	for i := range l.steps {
+		l.steps[i].digest = "" // The new steps repeat these.
 	}
 	l.steps, l.tried, l.worked = slices.Concat(l.steps[:l.at], steps), map[string]bool{}, false
 }

@@ -183,9 +183,10 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// During the fencing delay, the DC lost contact with this node and ended the operation. No
 		// DC would accept the device's result now, so the target would be fenced twice.
 		return "the operation has ended"
-	case run.Digest != "" && !l.hasConfigurationOf(run) && run.Digest != device.Digest():
-		// With its former parameters, the device could switch off the wrong machine and report success.
-		return l.name + " has an outdated configuration of device " + device.ID + "; check its cibd"
+	case run.Digest != "" && run.Digest != device.Digest():
+		// With former parameters, the device could switch off the wrong machine and report success. Versions cannot
+		// show which CIB is outdated, because writes without quorum raise them too.
+		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check their CIB daemons"
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
 		return "another partition may have fenced " + run.Target
 	}

@@ -139,7 +139,7 @@ func (l *Node) mayMissArrivalWithSBD() bool {
 // started, so the method also checks the CIB.
 func (l *Node) hasOutlastedPeers() bool {
 	onlyVotes := func(n *peer.Node) bool { return n.Ring && !n.Online() }
-	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival()
+	hasRival := l.mayHaveSBDRival() || l.mayHaveDeviceRival(l.receivesWrites)
 	lacksReplicas := slices.ContainsFunc(l.Peers.All(), onlyVotes) && l.hasValidLease() && !hasRival
 	isLost := func(n *peer.Node) bool {
 		r := l.Record(n)

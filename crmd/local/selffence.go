@@ -48,6 +48,7 @@ type recordWrite struct {
 	ended   bool
 	endedAt time.Duration
 	ok      bool
+	witness retractionWitness
 }
 
 // SyncRecords updates the self-fencing records in the CIB. It must be called after each quorum view,
@@ -80,9 +81,11 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 		}
 	case stored != recordRetracted || !l.isAcknowledged(last):
 		l.writeRecord(key, recordRetracted)
-	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveUninformedRival():
+	case m == bySBD && l.mayHaveSBDRival(), l.mayHaveUninformedRival(l.receivesWrites):
 		// Keep the watchdog armed or the SBD disks watched. Another partition may not have seen the retraction, and may
 		// still rely on this node to fence itself.
+	case l.mayHaveUninformedRival(func(p *peer.Node) bool { return l.hasSeen(&last.witness, p) }):
+		l.askWhoHasSeen(&last.witness) // The outage of a peer's CIB daemon is reported only after several seconds.
 	case l.lease.from <= last.endedAt:
 		// The self-fencing record has been retracted in the CIB, but the other nodes may not have seen that. The CIB
 		// accepts writes without quorum, and this node may not know yet that it has lost quorum. Wait for a watchdog
@@ -91,6 +94,15 @@ func (l *Node) syncOwnRecord(m method, wanted string) {
 	default:
 		l.records.reliedOn[m] = false
 		delete(l.records.writes, key)
+	}
+}
+
+// OnRetractionSeen handles a controller's answer, which may confirm that it has seen this node's retractions.
+func (l *Node) OnRetractionSeen(from messaging.MemberID, a *wire.Answer) {
+	for _, m := range methods {
+		if w := l.records.writes[recordKey{m, l.uuid}]; w != nil && w.witness.noteAnswer(from, a) {
+			l.SyncRecords()
+		}
 	}
 }
 
@@ -118,8 +130,9 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	l.emitWrite(step.Write{
 		Req:     cib.Request{Op: cib.OpModify, Section: "nodes", Data: update},
 		Durable: key.uuid == l.uuid && value == recordRetracted,
-	}, func(_ cib.Version, err error) {
+	}, func(v cib.Version, err error) {
 		w.ended, w.endedAt, w.ok = true, l.Now.Mono, err == nil
+		w.witness.version = cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}
 		l.SyncRecords()
 	})
 }

@@ -141,7 +141,7 @@ func (l *Node) isArmed() bool {
 // [Node.mayHaveUninformedRival]).
 func (l *Node) wantedWatchdogRecord() string {
 	w, timeout := &l.watchdog, l.wantedTimeout()
-	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival()
+	changesTimeout := w.armed > 0 && w.armed != timeout && !w.isBeingFenced() && !l.mayHaveUninformedRival(l.receivesWrites)
 	switch {
 	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted

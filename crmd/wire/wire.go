@@ -290,6 +290,10 @@ type Answer struct {
 	NodeID                               uint32
 	Quorate, Idle                        bool
 	Transition                           int
+	// AdminEpoch and Epoch give the version of the sender's CIB. They are zero if the sender receives no CIB updates.
+	// Releases up to 70c3bf3 neither set nor read them.
+	AdminEpoch uint64 `codec:",omitempty"`
+	Epoch      uint64 `codec:",omitempty"`
 }
 
 // A RemoveNode makes all controllers forget a node.
