@@ -34,7 +34,7 @@ type freshness struct {
 	// the view that reports the loss.
 	upToDate bool
 	// The hadAllWrites flag decides whether the controller is told that the CIB is up to date. Resource recovery
-	// waits for this flag, so it is less strict than upToDate. It is set as soon as the group may propose a term,
+	// waits for this flag, so it is less strict than upToDate. It is set by [Core.speaksForCluster],
 	// without waiting for any disk, and it normally stays set when another member leaves. It is cleared when the
 	// replica loses quorum or drops out of the group, and by [Core.checkCompanions].
 	hadAllWrites bool

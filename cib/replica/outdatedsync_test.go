@@ -40,6 +40,12 @@ func TestControllerSyncRequestFailsOnOutdatedReplica(t *testing.T) {
 			w.post(n, &View{Change: change})
 			w.post(n, &Quorum{View: w.quorumView(0)})
 		}},
+		"cold start with an emptied node while another is absent": {fault: func(w *simCluster) {
+			w.powerOff()
+			w.nodes[1].disk, w.nodes[1].mark = nil, Mark{}
+			w.start(w.nodes[0])
+			w.start(w.nodes[1])
+		}},
 		"cold start of a majority": {current: true, fault: func(w *simCluster) {
 			w.powerOff()
 			w.start(w.nodes[0])

@@ -82,7 +82,7 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	c.checkContinuity(report)
 	// If the sender has all acknowledged writes, so does this member, because they have synchronized their
 	// documents. A report from an earlier ring proves nothing, because the group may be about to end.
-	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.standingOf(c.self) > standingWeak || report.Current) {
+	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.speaksForCluster() || report.Current) {
 		c.fresh.hadAllWrites = true
 	}
 	if now := c.standingOf(c.self); now != own {
@@ -90,6 +90,17 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 		c.requireNewStamps()
 	}
 	c.answerCompletedWrites()
+}
+
+// speaksForCluster reports whether the group's quorum is enough to treat its document as current.
+//
+// It is not enough if the group is a majority only because of emptied or new disks, and a node is absent. That node may
+// have the only copy of an acknowledged write. A smaller group has quorum only if the administrator has accepted that
+// risk, for example with two_node.
+func (c *Core) speaksForCluster() bool {
+	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
+	lacksVoters := c.auth.standing == standingQuorum && 2*present > configured && present < configured
+	return c.standingOf(c.self) > standingWeak && !lacksVoters
 }
 
 // decisiveReport returns the ring report that determines what kind of quorum the group has. Any report

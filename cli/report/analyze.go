@@ -24,8 +24,9 @@ import (
 var errorPatterns = []string{`CRIT:`, `ERROR:`, `level=ERROR`, `\b(crit|error):`}
 
 // eventPattern matches the log lines that record cluster events, for events.txt.
-var eventPattern = lazy.Regexp(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|` +
-	`Transition \d+ \(|Initiating |Result of |panic:`)
+var eventPattern = lazy.Regexp(
+	`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`,
+)
 
 // maxLines limits the number of lines in events.txt.
 const maxLines = 100_000

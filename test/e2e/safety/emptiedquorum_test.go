@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"testing"
+	"time"
+)
+
+// clusterWithOutdatedNode3 runs the service on node1, stops node3, and then loads a change.
+func clusterWithOutdatedNode3(t *testing.T, config, change string) *cluster {
+	t.Helper()
+	c := startedCluster(t, config+service+"\nlocation home svc 100: node1")
+	c.awaitService(1)
+	c.stop(3)
+	c.loadConfig(1, change)
+	c.awaitIdle(1)
+	return c
+}
+
+// startNodes2And3 starts node2, optionally with an empty disk, together with node3, and gives them time to act.
+func (c *cluster) startNodes2And3(emptied bool) {
+	if emptied {
+		c.check(os.RemoveAll(c.path("node2/var/lib/pacemaker")))
+	}
+	c.start(2, 3)
+	c.awaitOnline(3, 2)
+	c.pause(28 * time.Second) // The DC first waits for the absent node for dc-deadtime.
+}
+
+// An outdated node and an emptied node must not start a resource without the order constraint that they have missed.
+func TestEmptiedAndOutdatedNodesKeepAcknowledgedOrder(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithOutdatedNode3(t, fenceDevice,
+			"primitive storage ocf:test:service params mark=storage\norder first Mandatory: storage svc")
+		defer c.logStatusAtEnd(3)
+		c.stop(2, 1)
+		c.startNodes2And3(faulty)
+		if len(c.activeNodes()) > 0 && len(c.matching("storage-*")) == 0 {
+			t.Errorf("the service runs on %v without the resource that must start first", c.activeNodes())
+		}
+	})
+}
+
+// Fencing is enabled while node3 is stopped. Node2 then fails, and node1 is cut off with the service running.
+func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithOutdatedNode3(t, noFencing, fenceDevice+"property stonith-enabled=true no-quorum-policy=freeze")
+		defer c.logStatusAtEnd(3)
+		c.cutOffFromPeers(1)
+		c.powerOff(2)
+		c.startNodes2And3(faulty)
+		if c.fencings() == 0 { // The fence agent does not cut the power, so a fenced node1 still has its file.
+			c.checkAtMostOneInstance(time.Second)
+		}
+	})
+}
