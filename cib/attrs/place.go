@@ -312,6 +312,10 @@ func (p Place) precedence(root *etree.Element) rule.Precedence {
 // Overridden checks whether the value that [Place.Update] would write is overridden by another attribute set. If so,
 // it returns a warning. Otherwise it returns "".
 func (p Place) Overridden(root *etree.Element, value string) string {
+	if found, _ := p.find(root, true); len(found) > 0 && document.Get(found[0], "id-ref") != "" {
+		return p.Name + " takes its value from " + document.Get(found[0], "id-ref") + ", so the new value has no effect; " +
+			"delete the attribute and set it again"
+	}
 	_, data := p.Update(root, value)
 	for nv := range document.All(data, "nvpair") {
 		for set := range document.Children(p.owner(root), "cluster_property_set") {

@@ -205,6 +205,9 @@ func (c *invocation) commit(ctx context.Context) error {
 	if _, err := store.Do(ctx, req); err != nil {
 		return cibsource.Failed("Could not commit shadow instance '"+c.name+"' to the CIB", err)
 	}
+	if c.all && c.real.Env("CIB_file") == "" {
+		c.io.Errorf("crm_shadow: warning: a running cluster keeps its own status section; use crm_ticket to change its tickets\n")
+	}
 	return nil
 }
 

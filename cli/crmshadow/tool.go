@@ -62,7 +62,7 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	with("switch", "s", "Switch to the copy with this `name`")
 	fs.BoolVarP(&c.force, "force", "f", false, "Allow commands that overwrite or delete data")
 	fs.BoolVarP(&c.batch, "batch", "b", false, "Do not start a shell that works on the copy")
-	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, also commit the status section")
+	fs.BoolVarP(&c.all, "all", "a", false, "With --commit, commit the whole CIB. A running cluster keeps its own status section")
 	fs.StringVarP(&c.schema, "validate-with", "v", "", "With --create-empty, the `schema` of the configuration")
 	c.out.Flags(fs)
 }

@@ -151,14 +151,32 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 		}
 	case "modify":
 		if result := document.Child(change, "change-result"); isElement && result != nil && len(result.ChildElements()) > 0 {
-			e.Attr = nil
-			for _, a := range result.ChildElements()[0].Attr {
-				document.Set(e, a.FullKey(), a.Value)
-			}
+			modify(e, result.ChildElements()[0], document.Child(change, "change-list"))
 			return placement{}, nil
 		}
 	}
 	return placement{}, ErrMismatch
+}
+
+// modify gives e the attributes of result. If the change has a list of attributes, the others keep their present values.
+// Pacemaker replaces them too, which reverts any change that was made after the patchset was created.
+func modify(e, result, list *etree.Element) {
+	isListed := func(name string) bool {
+		return document.Child(list, "change-attr") == nil || document.ChildWith(list, "change-attr", "name", name) != nil
+	}
+	former := e.Attr
+	e.Attr = nil
+	for _, a := range result.Attr {
+		// Set the unlisted attributes too, so that the order is that of the result. They are corrected below.
+		if isListed(a.FullKey()) || slices.ContainsFunc(former, func(o etree.Attr) bool { return o.FullKey() == a.FullKey() }) {
+			document.Set(e, a.FullKey(), a.Value)
+		}
+	}
+	for _, a := range former {
+		if !isListed(a.FullKey()) {
+			document.Set(e, a.FullKey(), a.Value)
+		}
+	}
 }
 
 // find returns the first XML node at a path such as /cib/configuration/nodes/node[@id='1'].

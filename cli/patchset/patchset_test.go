@@ -134,3 +134,21 @@ func TestMovingCommentDoesNotReorderGroupMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyKeepsAttributesThatPatchsetDoesNotChange(t *testing.T) {
+	order := func(attributes string) *etree.Element {
+		root, err := document.Parse([]byte(`<cib><rsc_order id="o" ` + attributes + `/></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return root
+	}
+	diff := Make(order(`kind="Optional" score="1" symmetrical="true" first="a"`), order(`kind="Optional" score="1" symmetrical="false"`), false)
+	got, err := Apply(order(`kind="Mandatory" symmetrical="true" first="a" then="b"`), diff)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := order(`kind="Mandatory" symmetrical="false" then="b"`); !document.Equal(got, want) {
+		t.Errorf("got %s, want %s", document.Compact(got), document.Compact(want))
+	}
+}

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// An option takes its value from another nvpair through id-ref. Setting the option must take effect, or draw a message.
+func TestOptionWithReferencedValueCanBeSet(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithService(t)
+		option := map[bool]string{false: `id="option" value="false"`, true: `id-ref="off"`}[faulty]
+		c.write("options.xml", 0o600, `<cluster_property_set id="cib-bootstrap-options">
+<nvpair id="off" name="stop-all-resources" value="false"/><nvpair name="maintenance-mode" `+option+`/></cluster_property_set>`)
+		c.run(1, "cibadmin --modify --scope crm_config --xml-file "+c.path("options.xml"))
+		out, err := c.try(1, "crm_attribute --name maintenance-mode --update true")
+		c.pause(time.Second)
+		if status := c.run(1, "crm_mon -1"); err == nil && out == "" && !strings.Contains(status, "management is DISABLED") {
+			t.Errorf("crm_attribute succeeded silently, but maintenance has not begun:\n%s", c.run(1, "cibadmin -Q -o crm_config"))
+		}
+	})
+}
+
+// The option --all promises to commit the status section of a shadow copy. A revocation in that copy must take effect,
+// or draw a message. In the control, the ticket is revoked in the cluster.
+func TestShadowCommitWithStatusRevokesTicket(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := clusterWithService(t)
+		c.run(1, "crm_ticket --ticket site --grant --force")
+		c.awaitIdle(1)
+		c.run(1, "crm_shadow --batch --create copy")
+		inShadow := func(line string) {
+			c.inNamespace(append([]string{"env", "QUORATE_ROOT=" + c.path("node1"), "CIB_shadow=copy", "quorate"}, strings.Fields(line)...)...)
+		}
+		inShadow("crm_attribute --name batch-limit --update 9")
+		inShadow("crm_ticket --ticket site --revoke --force")
+		if !faulty {
+			c.run(1, "crm_ticket --ticket site --revoke --force")
+		}
+		out, err := c.try(1, "crm_shadow --commit copy --all --force")
+		if got := c.run(1, "crm_ticket --ticket site --get-attr granted"); err == nil && out == "" && got != "false\n" {
+			t.Errorf("the commit succeeded silently, but the ticket has granted=%s", got)
+		}
+	})
+}
