@@ -5,6 +5,7 @@ package safety
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -56,4 +57,29 @@ func TestEmptiedAndOutdatedNodesDoNotSkipFencing(t *testing.T) {
 			c.checkAtMostOneInstance(time.Second)
 		}
 	})
+}
+
+// The status says why an outdated node and an emptied node wait, and both of its remedies work.
+func TestEmptiedAndOutdatedNodesRecover(t *testing.T) {
+	t.Parallel()
+	for title, remedy := range map[string]func(*cluster){
+		"the absent node returns": func(c *cluster) { c.start(1) },
+		"the absent node is removed": func(c *cluster) {
+			for n := 2; n <= 3; n++ {
+				conf := name(n) + "/etc/corosync/corosync.conf"
+				c.write(conf, 0o644, strings.Replace(c.read(conf), "node {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.11\n}\n", "", 1))
+			}
+			c.run(3, "corosync-cfgtool -R")
+			c.run(3, "crm_node --force -R node1")
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithOutdatedNode3(t, fenceDevice, "property batch-limit=9")
+			c.stop(2, 1)
+			c.startNodes2And3(true)
+			c.awaitOutput(3, "crm_mon -1", "or remove them if they are gone for good")
+			remedy(c)
+			c.awaitOutput(3, "crm_resource --locate -r svc", "is running on")
+		})
+	}
 }
