@@ -216,9 +216,12 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 			}
 			continue
 		}
+		if r.mayLackSoftwareOn(o) {
+			continue
+		}
 		m := r.s.opAction(r, op.key, op.name, o, len(r.findExact(op.key, o)) > 0)
 		m.meta.set("op_target_rc", "7")
-		if r.Is(status.Managed) {
+		if r.Is(status.Managed) || r.s.c.IsRunByQuorate() { // The probe may find the resource running.
 			for _, p := range r.findTask(taskMonitor, o, false) {
 				order(p, m, relUnrunnableFirstBlocks)
 			}
@@ -228,6 +231,19 @@ func (r *rsc) recurInactive(n *node, op recurringOp) {
 			m.clear(runnable)
 		}
 	}
+}
+
+// mayLackSoftwareOn reports whether a probe has shown that the resource cannot run on a node, or a constraint forbids
+// probes there. A monitor for the Stopped role would fail on such a node, and so would the stop that follows. Pacemaker
+// runs that monitor anyway, so the result is always false for a CIB that comes from Pacemaker.
+func (r *rsc) mayLackSoftwareOn(n *node) bool {
+	if !r.s.c.IsRunByQuorate() {
+		return false
+	}
+	a := r.allowed.get(n)
+	isExclusive := r.Is(status.ExclusiveProbes) || r.top().Is(status.ExclusiveProbes)
+	isNeverProbed := a != nil && a.probe == status.ProbeNever || isExclusive && (a == nil || a.probe != status.ProbeExclusive)
+	return isNeverProbed || r.s.c.FailedProbe(r.Resource, n.Name) != nil
 }
 
 func (r *rsc) afterStops(n *node, a *action) {

@@ -131,6 +131,7 @@ func runStages(
 		s.probeBeforeStartupFencing,
 		s.postponeStartupFencing,
 		s.replanPostponedChanges,
+		s.monitorKeptRoles,
 		s.routeActions,
 		s.makeGraph,
 		s.recheckAfterHolds,

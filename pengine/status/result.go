@@ -56,7 +56,10 @@ func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok
 	switch h.task {
 	case "monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "asyncmon":
 	default:
-		return h, false
+		// Any recurring action checks the resource, whatever its name. Pacemaker 3 ignores the others.
+		if h.intervalMS == 0 || !c.IsRunByQuorate() {
+			return h, false
+		}
 	}
 	h.status = ExecStatus(intAttr(op, "op-status", -99))
 	h.exit = ExitCode(intAttr(op, "rc-code", -1))
@@ -363,7 +366,7 @@ func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail 
 		r.Role = RoleStopped
 	case exit == ExitNotRunning:
 		clear = true
-	case h.task == "monitor":
+	case h.task == "monitor" || h.intervalMS > 0:
 		clear = lastFailure != nil && h.key == historyKey(lastFailure)
 		if r.Role < RoleStarted {
 			r.setActive()

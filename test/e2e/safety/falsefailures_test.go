@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func (c *cluster) checkNoNodeIsFenced() {
+	c.t.Helper()
+	c.pause(5 * time.Second)
+	if c.fencings() > 0 {
+		c.t.Errorf("a healthy node was fenced:\n%s", c.run(1, "crm_mon -1rf"))
+	}
+}
+
+// withoutSoftwareOn returns an agent that reports "not installed" on a node.
+func withoutSoftwareOn(node, agent string) string {
+	return strings.Replace(agent, "case $1", "[ $node != "+node+" -o $1 = meta-data ] || exit 5\ncase $1", 1)
+}
+
+// The monitor for the Stopped role must not run where the probe is about to find the service.
+func TestStoppedRoleMonitorWaitsForProbe(t *testing.T) {
+	for _, title := range []string{"managed refresh", "unmanaged refresh", "unmanaged restart"} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+"op monitor interval=3s role=Stopped on-fail=fence"+preferNode3)
+			if strings.HasPrefix(title, "unmanaged") {
+				c.run(1, "crm resource unmanage svc")
+				c.awaitIdle(1)
+			}
+			if strings.HasSuffix(title, "refresh") {
+				c.run(1, "crm resource refresh svc")
+			} else {
+				handoverFaults["restart"](c)
+			}
+			c.checkNoNodeIsFenced()
+		})
+	}
+}
+
+func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
+	const monitor = "op monitor interval=3s role=Stopped"
+	for title, config := range map[string]string{
+		"control":      "",
+		"probed":       monitor,
+		"never probed": monitor + "\nlocation away svc resource-discovery=never -inf: node2",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, "")
+			c.write("ocf/test/hooked", 0o755, withoutSoftwareOn("node2", c.read("ocf/test/hooked")))
+			c.loadConfig(1, hookedService+config+preferNode3)
+			c.checkNoNodeIsFenced()
+		})
+	}
+}
