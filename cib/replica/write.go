@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/operation"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -145,10 +146,17 @@ func effectOfRepetition(req *sentRequest) effect {
 
 // checkReadable refuses a write before it is sent if the resulting document could not be parsed. This
 // is needed only if the group may include an older release. A member with that release would apply the
-// write while the others refuse it, so their documents would diverge.
+// write while the others refuse it, so their documents would diverge. The reverse would happen with an XPath
+// function that the older release lacks, so such a write is refused too.
 func (c *Core) checkReadable(m *message) error {
 	if c.hasTerms() || m.Kind != kindWrite {
 		return nil
+	}
+	if name := xpath.LaterFunction(m.Req.XPath); name != "" {
+		return &cib.Error{
+			Code: cib.CodeUsage, Op: m.Req.Op,
+			Msg: name + "() cannot be used in a write while a node may run an older release: use the functions of XPath 1.0",
+		}
 	}
 	req, meta := cib.Request(*m.Req), *m.Meta
 	req.DryRun, meta.KeepStatus = true, true

@@ -5,6 +5,7 @@ package xpath
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,19 @@ var functionCosts = map[string]int{
 	"concat": 8, "contains": 1, "normalize-space": 8, "starts-with": 0, "string": 0, "string-length": 1,
 	"substring": 8, "substring-after": 1, "substring-before": 1, "translate": 16,
 	"ends-with": 0, "lower-case": 8, "matches": 64, "reverse": 0,
+}
+
+// laterFunctions lists the allowed functions that are not part of XPath 1.0.
+var laterFunctions = []string{"ends-with", "lower-case", "matches", "reverse"}
+
+// LaterFunction returns the name of a function that an expression calls and that XPath 1.0 lacks. It returns "" if
+// there is none, or if the expression calls a function that is not allowed.
+func LaterFunction(expr string) string {
+	calls, err := checkFunctions(expr)
+	if err != nil {
+		return ""
+	}
+	return calls.later
 }
 
 // notFunctions lists the operators and node tests that may precede a parenthesis.
@@ -37,6 +51,8 @@ const bytesPerCall = 8
 type callCost struct {
 	value int // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int // cost per evaluation, for the calls and their string literals
+	// later names one of the called functions that are in laterFunctions, or is "".
+	later string
 }
 
 // checkFunctions rejects an expression that calls a function that is not allowed.
@@ -66,6 +82,9 @@ func checkFunctions(expr string) (callCost, error) {
 			own, ok := functionCosts[word]
 			if !ok && word != "" && !notFunctions[word] {
 				return p, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
+			}
+			if slices.Contains(laterFunctions, word) {
+				p.later = word
 			}
 			if word == "matches" {
 				own *= 1 + len(expr)/32 // the cost of matching also grows with the pattern length

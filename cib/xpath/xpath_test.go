@@ -175,3 +175,15 @@ func FuzzSelect(f *testing.F) {
 		}
 	})
 }
+
+func TestLaterFunctionIsFoundOutsideLiterals(t *testing.T) {
+	for expr, want := range map[string]string{
+		"//a[ends-with (@id, 'x')]":      "ends-with",
+		"//a[contains(@id, 'matches(')]": "",
+		"//reverse[@matches]":            "",
+	} {
+		if got := LaterFunction(expr); got != want {
+			t.Errorf("LaterFunction(%q) = %q, want %q", expr, got, want)
+		}
+	}
+}
