@@ -5,12 +5,10 @@ package engine
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/crmd/step"
-	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/lrmd"
 )
 
@@ -34,11 +32,9 @@ func (e *Engine) feed(x step.Feed) {
 	ctx, cancel := context.WithTimeout(e.ctx, left)
 	defer cancel()
 	if x.IfQuorate {
-		// A restarted messaging daemon has no members until its first ring forms. That is not a loss of quorum, and
-		// the lease limits how long the feeding continues.
-		st, err := e.cfg.Bus.Status(ctx)
-		hasRing := slices.ContainsFunc(st.View.Nodes, func(n messaging.Node) bool { return n.Member })
-		if err != nil || hasRing && !st.View.Quorate {
+		// A messaging daemon that has no ring yet does not count as quorate, even under a valid lease. A DC of an older
+		// release does not wait for leases.
+		if st, err := e.cfg.Bus.Status(ctx); err != nil || !st.View.Quorate {
 			e.cfg.Log.Error("not feeding the watchdog because this node may be running resources without quorum",
 				"resets_within", x.Timeout)
 			return

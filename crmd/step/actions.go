@@ -157,8 +157,8 @@ type (
 	Feed struct {
 		Timeout time.Duration
 		// If IfQuorate is set, the watchdog is fed only if the messaging daemon confirms
-		// that the node has quorum, or has just started and is forming its first ring. A hung
-		// messaging daemon would not report a loss of quorum by itself.
+		// that the node has quorum. A hung messaging daemon would not report a loss of
+		// quorum by itself.
 		IfQuorate bool
 		// DecidedAt is when the core decided to feed the watchdog. The shell must drop the action if it is too old.
 		DecidedAt time.Duration

@@ -348,7 +348,7 @@ func (c *controller) setTimer(a step.SetTimer) {
 func (c *controller) feed(a step.Feed) {
 	switch b := c.m.bus; {
 	case c.leaving || c.m.oldRelease:
-	case a.IfQuorate && (!b.running() || b.ring != nil && !b.quorate()):
+	case a.IfQuorate && (!b.running() || !b.quorate()):
 	case !c.m.procs[executorDaemon].running():
 		if st := &c.m.fencingStatus; !st.armed {
 			st.leftUnarmed = true
