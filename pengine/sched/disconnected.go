@@ -6,12 +6,10 @@ package sched
 import (
 	"slices"
 
-	"github.com/quorate/quorate/internal/value"
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// This file handles "unattended" nodes, which the cluster cannot reach although nothing has failed. They are remote and
-// guest nodes that have no connection, and cluster nodes whose stack was stopped in maintenance.
+// This file handles "unattended" nodes: remote and guest nodes that have no connection, although nothing has failed.
 // Unmanaged resources keep running on an unattended node, so their dependents are left running too. However, no
 // dependent is newly started or promoted, because the node's history may be out of date.
 //
@@ -20,11 +18,8 @@ import (
 
 // runsUnattended reports whether n is a healthy remote or guest node that is left without a connection. That is the
 // case if the connection is stopped or about to stop. It is also the case if the connection is unmanaged and its host
-// is lost. The result is also true for a cluster node that has left in maintenance.
+// is lost.
 func (s *scheduler) runsUnattended(n *node) bool {
-	if !n.Remote {
-		return n.Maintenance && !n.Online && !n.Unclean && s.c.IsRunByQuorate()
-	}
 	conn := n.Connection
 	if conn == nil || conn.Is(status.Failed) || n.Reconnecting || n.Unclean || n.RemoteReset || n.RemoteFenced {
 		return false
@@ -39,12 +34,11 @@ func (s *scheduler) runsUnattended(n *node) bool {
 	return (stops || isStranded(n)) && s.c.IsRunByQuorate()
 }
 
-// lacksConnection reports whether n is a remote or guest node without a working connection, for whatever reason, or an
-// unattended cluster node. The node may have died or rebooted, so its history does not prove that an unmanaged resource
-// is still running.
+// lacksConnection reports whether n is a remote or guest node without a working connection, for whatever reason. The
+// node may have died or rebooted, so its history does not prove that an unmanaged resource is still running.
 func (s *scheduler) lacksConnection(n *node) bool {
 	conn := n.Connection
-	return conn != nil && (!n.Online || n.Reconnecting || conn.Any(status.Failed|status.StartPending)) || s.runsUnattended(n)
+	return conn != nil && (!n.Online || n.Reconnecting || conn.Any(status.Failed|status.StartPending) || s.runsUnattended(n))
 }
 
 // keepsRoleUnattended reports whether the action is a no-op start or promotion of an unmanaged resource on a healthy
@@ -80,7 +74,7 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 }
 
 // isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on the disconnected node n. It
-// returns false if enough other instances of r will have the needed role on reachable nodes.
+// returns false if another instance of r will have the needed role on a reachable node.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
 		return false
@@ -92,9 +86,7 @@ func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	standsIn := func(k *rsc) bool {
 		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.lacksConnection(k.node()) && k.NextRole >= role && k.canStart()
 	}
-	needed, _ := value.Int(r.Top(true).Meta["clone-min"])
-	standIns := slices.DeleteFunc(slices.Clone(r.top().primitives()), func(k *rsc) bool { return !standsIn(k) })
-	return len(standIns) < max(int(needed), 1)
+	return !slices.ContainsFunc(r.top().primitives(), standsIn)
 }
 
 // isNeededPromoted reports whether another resource is ordered after the promotion of r's clone or bundle.

@@ -49,19 +49,3 @@ ran n2 far stop
 	w.checkAbsent(t, "p_st")
 	scheduleBundle(t, "", text).checkAbsent(t, "app_start")
 }
-
-func TestDependentsOfResourceOnNodeThatLeftInMaintenance(t *testing.T) {
-	const text = "primitive app\nran n1 p start\n"
-	for title, config := range map[string]string{
-		"primitive": "primitive p\norder o p app\n",
-		"group":     "group g\n  primitive p\norder o g app\n",
-		"clone":     "clone c meta.clone-max=1\n  primitive p\norder o c app\n",
-		"clone-min": "clone c meta.clone-min=2\n  primitive p\norder o c app\nran n2 p start\n",
-	} {
-		t.Run(title, func(t *testing.T) {
-			const node = "offline attr.maintenance=true"
-			scheduleOnTwoNodes(t, node, config+text+"ran n2 app start").checkAbsent(t, "app_st")
-			scheduleOnTwoNodes(t, node, config+text).checkAbsent(t, "app_start")
-		})
-	}
-}

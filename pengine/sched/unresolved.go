@@ -48,10 +48,10 @@ func (s *scheduler) withholdActions() {
 	}
 }
 
-// updateWithheldActions checks the finished graph for actions that are unsafe because a node stays
+// updateWithheldActions checks the finished graph for actions that are unsafe because a remote or guest node stays
 // unreachable, and blocks them. It reports whether it found any, in which case the scheduler must run another round.
 func (s *scheduler) updateWithheldActions() bool {
-	if !s.c.IsRunByQuorate() || !s.c.HaveRemoteNodes && !slices.ContainsFunc(s.nodes, s.runsUnattended) {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
 		return false
 	}
 	before := len(s.withheld)

@@ -19,15 +19,3 @@ func TestReplicaSurvivesRestartOfExecutor(t *testing.T) {
 		"on remote node": remote + "|term lrmd" + check,
 	})
 }
-
-// The stack of a replica's host restarts while that host is in maintenance. A dependent elsewhere must keep running.
-func TestDependentOfReplicaSurvivesRestartOfStack(t *testing.T) {
-	const (
-		app     = "primitive app ocf:test:traced\nlocation near app inf: node2\n"
-		restart = "|crm node maintenance node3|idle|stop 3|start 3|sleep 12|crm node ready node3|idle|never stop"
-	)
-	runNestedCases(t, map[string]string{
-		"control guest": serviceInGuest + app + "order needs Mandatory: svc app" + restart,
-		"bundle":        tracedService + serviceBundle + app + "order needs Mandatory: box app" + restart,
-	})
-}
