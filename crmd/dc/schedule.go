@@ -146,13 +146,7 @@ func (t *transitions) scheduleFollowUp(r *run) {
 }
 
 func needsFollowUp(a *graph.Action) bool {
-	switch a.Operation {
-	case "start":
-		return a.Attr("CRM_meta_globally_unique") == "true"
-	case "stop":
-		if a.OfConnection() {
-			return true
-		}
-	}
-	return a.Attr("CRM_meta_replan") == "true"
+	return a.Operation == "start" && a.Attr("CRM_meta_globally_unique") == "true" ||
+		a.Attr("CRM_meta_replan") == "true" ||
+		a.Operation == "stop" && a.OfConnection()
 }

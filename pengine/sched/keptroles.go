@@ -3,7 +3,11 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"cmp"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 // monitorKeptRoles keeps an instance monitored if its promotion or demotion cannot run. The recurring actions were
 // created for the next role, so the instance would lose the monitor of its present role and get no other. Pacemaker
@@ -17,44 +21,37 @@ func (s *scheduler) monitorKeptRoles() {
 		if change.task != taskPromote && change.task != taskDemote || !r.isVariant(status.Primitive) || n == nil {
 			continue
 		}
-		if change.is(optional) || change.belongsInGraph() || !r.Is(status.Managed) || r.Is(status.Failed) {
+		if change.is(optional) || change.belongsInGraph() || !r.Is(status.Managed) {
 			continue
 		}
-		switch {
-		case change.task == taskPromote && r.Role != status.RolePromoted:
-			r.monitorAs(status.RoleUnpromoted, n)
-		case change.task == taskDemote && r.Role == status.RolePromoted:
+		switch last := cmp.Or(r.plannedAction(taskStart, n), r.plannedAction(taskStop, n), r.plannedAction(taskDemote, n)); {
+		case last != nil:
+			last.meta.set("replan", "true") // This action ends the monitors. The next plan starts the right ones.
+		case r.Any(status.Failed|status.Blocked|status.InMaintenance) || !r.activeOn(n):
+		case n.Remote && !s.canProbeAtOnce(n): // The node has no working connection.
+		case r.Role == status.RolePromoted:
 			r.monitorAs(status.RolePromoted, n)
+		default:
+			r.monitorAs(status.RoleUnpromoted, n)
 		}
 	}
 }
 
-// monitorAs keeps or starts the recurring operations of a role, if the resource will be active on the node.
+// monitorAs keeps or starts the recurring operations of the role that the resource has on a node.
 func (r *rsc) monitorAs(role status.Role, n *node) {
-	start, stop := r.plannedAction(taskStart, n), r.plannedAction(taskStop, n)
-	if start == nil && (stop != nil || !r.activeOn(n)) || n.Maintenance || r.Any(status.Blocked|status.InMaintenance) {
-		return
-	}
 	for _, e := range r.Operations() {
 		op, ok := r.parseRecurringOp(e)
 		if !ok || op.role != role && (op.role != status.RoleUnknown || role == status.RolePromoted) {
 			continue
 		}
 		switch known := r.findOldestAction(op.key, n); {
-		case known == nil:
-		case known.task == taskCancel:
+		case known != nil && known.task == taskCancel:
 			known.set(optional)
-			continue
-		case start == nil && !known.is(reschedule):
-			continue
-		}
-		m := r.s.opAction(r, op.key, op.name, n, false)
-		if role == status.RolePromoted {
-			m.meta.set("op_target_rc", "8")
-		}
-		m.set(runnable)
-		if start != nil {
-			order(start, m, relOrdered)
+		case known == nil || known.is(reschedule):
+			m := r.s.opAction(r, op.key, op.name, n, false)
+			if role == status.RolePromoted {
+				m.meta.set("op_target_rc", "8")
+			}
 		}
 	}
 }

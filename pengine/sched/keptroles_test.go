@@ -25,9 +25,6 @@ ran n2 p stop
 			t.Errorf("the monitor does not start in %v", w)
 		}
 	})
-	t.Run("the monitor follows the start", func(t *testing.T) {
-		scheduleOnTwoNodes(t, node, config+"ran n1 p stop").checkOrder(t, "p_start_0@n1", monitor)
-	})
 }
 
 func TestFailedRecurringActionOfAnyNameIsRecovered(t *testing.T) {
