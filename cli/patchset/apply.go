@@ -158,7 +158,7 @@ func applyChange(top, change *etree.Element, comment *etree.Comment) (placement,
 	return placement{}, ErrMismatch
 }
 
-// modify gives e the attributes of result. If the change has a list of attributes, the others keep their present values.
+// modify copies the attributes of result to e. If the change has a list of attributes, the others keep their present values.
 // Pacemaker replaces them too, which reverts any change that was made after the patchset was created.
 func modify(e, result, list *etree.Element) {
 	isListed := func(name string) bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// announceFenceConfig tells the other controllers if the fence devices or levels have just changed. The package
+// announceFenceConfig notifies the other controllers if the fence devices or levels have just changed. The package
 // crmd/internal/fenceconfig explains why.
 func (c *Core) announceFenceConfig() {
 	v := c.view
