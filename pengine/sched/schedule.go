@@ -126,6 +126,7 @@ func runStages(
 		s.awaitRemotePrerequisites,
 		s.probeBeforeStoppingDependents,
 		s.awaitSourceStops,
+		s.stopDependentsOfLostPrerequisites,
 		s.keepRemovedNodesKnown,
 		s.keepRemovedAddressesForContainers,
 		s.probeBeforeStartupFencing,

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// stopDependentsOfLostPrerequisites makes the start or promotion of a prerequisite wait until its dependents have
+// stopped or been demoted. Normally the prerequisite's own stop or demotion comes in between. That action is missing if
+// a fencing or a cleanup has erased the prerequisite's history. Without the ordering, a plan that is made after the
+// prerequisite is back would find nothing wrong, and would never restart the remaining dependents.
+//
+// For compatibility, the ordering is omitted for a CIB that comes from Pacemaker.
+func (s *scheduler) stopDependentsOfLostPrerequisites() {
+	if !s.c.IsRunByQuorate() {
+		return
+	}
+	for _, o := range s.orderings {
+		// Look for the inverse of a mandatory order: "stop the dependent, then stop the prerequisite".
+		dependent, prerequisite := o.first, o.then
+		if !o.rel.is(relThenImpliesFirst) || dependent == nil || prerequisite == nil || o.firstAction != nil || o.thenAction != nil {
+			continue
+		}
+		ownTask, task := endingTask(taskOf(nil, o.firstKey)), endingTask(taskOf(nil, o.thenKey))
+		if ownTask == "" || task == "" || dependent.Top(true) == prerequisite.Top(true) {
+			continue
+		}
+		if gains := prerequisite.gainsOfRole(task); len(gains) > 0 {
+			s.holdGains(dependent, ownTask, gains, prerequisite.keepsEnoughInstances(task))
+		}
+	}
+}
+
+// holdGains orders the given starts or promotions after a dependent's stops or demotions. If the prerequisite stays
+// available elsewhere, only the actions on the same node are ordered, which covers interleaved clones.
+func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, staysAvailable bool) {
+	for _, p := range dependent.primitives() {
+		for _, end := range p.findTask(task, nil, false) {
+			if end.is(pseudo) || !end.belongsInGraph() || !end.interruptsResource() {
+				continue
+			}
+			isUnrelated := func(gain *action) bool { return staysAvailable && gain.node != end.node }
+			s.holdUntil(end, slices.DeleteFunc(slices.Clone(gains), isUnrelated))
+		}
+	}
+}
+
+// endingTask returns taskStop or taskDemote for those tasks and their completions, and "" for any other task.
+func endingTask(task string) string {
+	switch task {
+	case taskStop, taskStopped:
+		return taskStop
+	case taskDemote, taskDemoted:
+		return taskDemote
+	}
+	return ""
+}
+
+// gainsOfRole returns the planned actions that give a role to the primitives that do not have it. The role is Started if
+// the task is a stop, and Promoted if it is a demotion.
+func (r *rsc) gainsOfRole(task string) (gains []*action) {
+	for _, instance := range r.roleHolders() {
+		for _, p := range instance.primitives() {
+			if len(p.ActiveOn) == 0 || task == taskDemote && p.Role != status.RolePromoted {
+				gains = append(gains, p.findTask(inverse[task], nil, false)...)
+			}
+		}
+	}
+	return slices.DeleteFunc(gains, func(a *action) bool { return !a.belongsInGraph() })
+}
+
+// keepsEnoughInstances reports whether enough instances keep their role throughout the transition to satisfy an order.
+func (r *rsc) keepsEnoughInstances(task string) bool {
+	keeping := 0
+	for _, instance := range r.roleHolders() {
+		if instance.keepsRole(task) {
+			keeping++
+		}
+	}
+	return keeping >= max(1, r.cloneMin())
+}

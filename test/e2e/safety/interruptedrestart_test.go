@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// A prerequisite fails or is lost, and the DC plans again while the dependent group is stopping. The group's first member
+// must still be restarted.
+func TestInterruptedRecoveryRestartsAllDependents(t *testing.T) {
+	const config = tracedService + "location far svc 200: node3\n" +
+		"primitive one ocf:test:traced\nprimitive two ocf:test:traced\nprimitive three ocf:test:traced\n" +
+		"group apps one two three\nlocation near apps inf: node2\norder o Mandatory: svc apps" +
+		"|sh echo 10 >slow.stop.three; echo 6 >slow.stop.two"
+	const fails = config + "|sh rm up.svc.node3|event stop three"
+	const check = "|event start svc|crm configure property batch-limit=30|idle|sh grep -q 'stop one' events.log"
+	runNestedCases(t, map[string]string{
+		"control": fails + check,
+		"cleanup": fails + "|crm resource cleanup svc" + check,
+		"reboot":  config + "|off 3|event fenced node3|start 3" + check,
+	})
+}
+
+// The node of the promoted instance is fenced, and reboots while the dependent group is stopping. The whole group must be
+// restarted, because the promoted role was lost. No administrator is involved.
+func TestRebootDuringFailoverRestartsAllDependents(t *testing.T) {
+	const config = tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 200: node3\n" +
+		"primitive one ocf:test:traced\nprimitive two ocf:test:traced\nprimitive three ocf:test:traced\n" +
+		"group apps one two three\nlocation near apps inf: node2\norder o Mandatory: dbs:promote apps:start" +
+		"|sh ls top.db.node3; echo 10 >slow.stop.three; echo 6 >slow.stop.two|off 3|event fenced node3"
+	const check = "|event start three|idle|sh grep -q 'stop one' events.log"
+	runNestedCases(t, map[string]string{"control": config + check, "reboot": config + "|start 3" + check})
+}
+
+// With require-all=false, a prerequisite that is still starting must not let the last running one stop under the dependent.
+func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
+	const config = "primitive ip1 ocf:test:traced\nprimitive ip2 ocf:test:traced meta target-role=Stopped\n" +
+		"primitive app ocf:test:traced\norder o Mandatory: [ ip1 ip2 ] app|sh echo 10 >slow.start.ip2"
+	const check = "|crm resource stop ip1|event stop ip1|sh if ls up.app.*; then ls up.ip2.*; fi"
+	runNestedCases(t, map[string]string{
+		"control":  config + check,
+		"starting": config + "|crm resource start ip2|event start ip2" + check,
+	})
+}
