@@ -168,9 +168,9 @@ func (t *transitions) onEvent(e event) {
 	case e.key.TransitionID == -1:
 		t.noteFailure(e, false)
 		t.onUnexpectedResult("unexpected event: ", e)
-	case r != nil && r.ledger.State(id) >= replan.Done:
+	case r != nil && r.ledger.State(id) >= replan.Done && !r.isLateFailure(id, e):
 		t.onRepeatedResult(r, id, e)
-	case r != nil:
+	case r != nil && r.ledger.State(id) < replan.Done:
 		t.onActionResult(r, id, e)
 	case e.key.UUID != t.uuid:
 		t.noteFailure(e, false)
@@ -181,7 +181,17 @@ func (t *transitions) onEvent(e event) {
 	default:
 		t.noteFailure(e, false)
 		t.onUnexpectedResult("old event: ", e)
+		if e.interval == "0" && e.failed() && t.computing != 0 {
+			t.invalidate("old event: " + e.opKey) // the current scheduler run may repeat the operation and go on
+		}
 	}
+}
+
+// isLateFailure reports whether e is the failure of a one-shot action that has ended without a result, for example
+// because its controller restarted.
+func (r *run) isLateFailure(id int, e event) bool {
+	_, hasResult := r.results[id]
+	return !hasResult && e.interval == "0" && e.failed()
 }
 
 // onUnexpectedResult requests a scheduler run for a result that no action is waiting for.
