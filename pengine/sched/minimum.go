@@ -94,7 +94,9 @@ func (a *action) delayMigrations() {
 // transition. The role is Started if the task is a stop, and Promoted if it is a demotion. All
 // primitives of the instance must keep the role. An instance whose start or promotion is pending does not have it yet.
 func (r *rsc) keepsRole(task string) bool {
-	isPending := func(p *rsc) bool { return p.Is(status.StartPending) || task == taskDemote && p.Is(status.PromotePending) }
+	isPending := func(p *rsc) bool {
+		return p.Is(status.StartPending) || task == taskDemote && p.Is(status.PromotePending)
+	}
 	return slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)
 		return keeps && !slices.ContainsFunc(instance.primitives(), isPending)
