@@ -136,9 +136,9 @@ func (a *action) restoresRoleFor(then *action) bool {
 	}
 	switch instanceTask(a) {
 	case taskStart, taskStarted:
-		return a.rsc.losesRole(taskStop)
+		return a.rsc.losesRole(taskStop) || a.rsc.regainsLostRole(taskStop)
 	case taskPromote, taskPromoted:
-		return a.rsc.losesRole(taskDemote)
+		return a.rsc.losesRole(taskDemote) || a.rsc.regainsLostRole(taskDemote)
 	}
 	return false
 }
@@ -163,6 +163,7 @@ func (s *scheduler) settleCollectiveOrders() {
 			s.updateCollectiveOrders(then)
 			then.restartBelowMinimum()
 			then.demoteBelowMinimum()
+			then.demoteAfterLossOfPrerequisite()
 			then.keepMemberRolesInOrder()
 			then.promoteAfterRestart()
 		}

@@ -29,7 +29,8 @@ func (s *scheduler) stopDependentsOfLostPrerequisites() {
 		if ownTask == "" || task == "" || dependent.Top(true) == prerequisite.Top(true) {
 			continue
 		}
-		if gains := prerequisite.gainsOfRole(task); len(gains) > 0 {
+		gains := slices.DeleteFunc(prerequisite.gainsOfRole(task), func(a *action) bool { return !a.belongsInGraph() })
+		if len(gains) > 0 {
 			s.holdGains(dependent, ownTask, gains, prerequisite.keepsEnoughInstances(task))
 		}
 	}
@@ -43,8 +44,12 @@ func (s *scheduler) holdGains(dependent *rsc, task string, gains []*action, stay
 			if end.is(pseudo) || !end.belongsInGraph() || !end.interruptsResource() {
 				continue
 			}
-			isUnrelated := func(gain *action) bool { return staysAvailable && gain.node != end.node }
-			s.holdUntil(end, slices.DeleteFunc(slices.Clone(gains), isUnrelated))
+			earlier := s.predecessors(end) // Waiting for one of these would form a cycle.
+			for _, gain := range gains {
+				if !earlier[gain] && !gain.is(pseudo) && (!staysAvailable || gain.node == end.node) {
+					order(end, gain, relOrdered)
+				}
+			}
 		}
 	}
 }
@@ -70,7 +75,34 @@ func (r *rsc) gainsOfRole(task string) (gains []*action) {
 			}
 		}
 	}
-	return slices.DeleteFunc(gains, func(a *action) bool { return !a.belongsInGraph() })
+	return slices.DeleteFunc(gains, func(a *action) bool { return !a.isRequired() || a.isFutile() })
+}
+
+// regainsLostRole reports whether no instance of the resource keeps a role, and one that lacks the role is going to get
+// it. Unlike [rsc.losesRole], it needs no history of the instance that had the role.
+func (r *rsc) regainsLostRole(task string) bool {
+	keeps := func(instance *rsc) bool {
+		keeps, _ := instance.roleChange(task)
+		return keeps
+	}
+	return !slices.ContainsFunc(r.roleHolders(), keeps) && len(r.gainsOfRole(task)) > 0
+}
+
+// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" if A has been lost. The
+// receiver is B's promotion. Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
+func (a *action) demoteAfterLossOfPrerequisite() {
+	if a.task != taskPromote || a.rsc == nil {
+		return
+	}
+	for _, in := range a.before {
+		first := in.action.rsc
+		if !in.rel.is(relFirstImpliesThen) || first == nil || first.Top(true) == a.rsc.Top(true) {
+			continue
+		}
+		if task := endingTask(inverse[instanceTask(in.action)]); task != "" && first.regainsLostRole(task) {
+			a.rsc.requireDemotions(in.action, func(*rsc) bool { return true })
+		}
+	}
 }
 
 // keepsEnoughInstances reports whether enough instances keep their role throughout the transition to satisfy an order.

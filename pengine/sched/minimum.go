@@ -66,7 +66,7 @@ func (a *action) fallsBelowMinimum() bool {
 			return false
 		}
 		prerequisites = append(prerequisites, r)
-		ending = ending || r.losesRole(task)
+		ending = ending || r.losesRole(task) || r.regainsLostRole(task)
 		if r.keepsRole(task) {
 			keeping++
 		}
