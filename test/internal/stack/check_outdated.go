@@ -15,8 +15,8 @@ import (
 
 // waitsForCurrentCIB reports whether the DC is allowed to delay recovery because its CIB may be outdated. Three
 // conditions must hold: the cluster needs a majority for quorum, the ring lacks a majority of CIB daemons, and every
-// healthy node shows the wait in its status. A daemon whose disk was replaced is treated as absent, because it has
-// forgotten the writes that its node acknowledged.
+// healthy node shows the wait in its status. A daemon whose disk is new or was replaced is treated as absent, because it
+// may have forgotten the writes that its node acknowledged.
 func (w *world) waitsForCurrentCIB(able []*machine) bool {
 	ring := able[0].bus.ring
 	configured, replicas := 0, 0
@@ -25,7 +25,7 @@ func (w *world) waitsForCurrentCIB(able []*machine) bool {
 			continue
 		}
 		configured++
-		if slices.Contains(ring.members, m.bus) && m.procs[cibDaemon].running() && !m.disk.replaced {
+		if slices.Contains(ring.members, m.bus) && m.procs[cibDaemon].running() && !m.disk.replaced && !m.disk.isNew {
 			replicas++
 		}
 	}

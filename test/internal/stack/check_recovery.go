@@ -173,7 +173,9 @@ func (w *world) checkRecovery() bool {
 			kind, what = w.missingRecovery(root, able)
 		}
 		for _, m := range able {
-			m.disk.replaced = m.disk.replaced && (kind != "" || !rc.settled)
+			if kind == "" && rc.settled {
+				m.disk.replaced, m.disk.isNew = false, false
+			}
 		}
 	}
 	if kind == "" {

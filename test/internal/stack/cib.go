@@ -29,6 +29,9 @@ type cibDisk struct {
 	// The replaced field is set when the disk is replaced, and cleared once the node has rejoined and the cluster has
 	// settled.
 	replaced bool
+	// The isNew field is like replaced for a machine that is off while the cluster first forms. The other nodes cannot
+	// distinguish its empty disk from a replaced one.
+	isNew bool
 
 	stored    *etree.Element // nil on an empty disk
 	mark      replica.Mark

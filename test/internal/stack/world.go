@@ -129,7 +129,7 @@ func (w *world) begin() {
 		if m.name != w.cfg.line.text("unplugged", "") {
 			m.powerOn()
 		} else {
-			m.fencingStatus.unplugged = true
+			m.fencingStatus.unplugged, m.disk.isNew = true, true
 			w.afterFault(5*time.Minute, m.restorePower)
 		}
 	}
