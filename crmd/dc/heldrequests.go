@@ -92,7 +92,7 @@ func (f *fencer) releaseRequests() {
 		case !f.Stale && !f.DistrustsCIB() && !f.LacksFenceConfig() && f.Version.Compare(h.needs) >= 0:
 			f.startFencing(h.Request)
 		case f.Now.Mono >= h.until:
-			f.refuse(h.Request, "the CIB of "+f.Cfg.Name+" may be outdated: make sure that cibd runs on all nodes in the ring, and try again")
+			f.refuse(h.Request, "the CIB of "+f.Cfg.Name+" may be outdated: make sure that cibd runs on all nodes, and try again")
 		default:
 			f.Emit(step.SetTimer{Name: timerRequests, At: h.until})
 			return

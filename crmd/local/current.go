@@ -21,7 +21,7 @@ import (
 
 // whyOutdated is the error text for a fencing that fails because this node's CIB may be out of date. See
 // [Node.mayLackWrites].
-const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes in the ring"
+const whyOutdated = "its CIB may be outdated: start the whole cluster stack on all nodes, or remove those that are gone for good"
 
 const (
 	timerCIBCheck = "cib check"

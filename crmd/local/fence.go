@@ -200,7 +200,7 @@ func (l *Node) whyMissedChange(run *wire.FenceRun) string {
 	if !isFencing || !l.FenceConfig.ChangedAfter(cib.Version{AdminEpoch: run.AdminEpoch, Epoch: run.Epoch}) {
 		return ""
 	}
-	return "the fence devices have changed, and " + l.name + " has not received the change"
+	return "the fence devices have changed, and " + l.name + " has not received the change; check its cibd"
 }
 
 // A deferredRun is an unfencing order that waits until this node's configuration is as new as the DC's. With the old
