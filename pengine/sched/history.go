@@ -61,6 +61,7 @@ func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	if is && active {
 		r.taskAction(taskStop, n, false)
 		r.Set(status.StartPending)
+		r.mark(redefined)
 	}
 	return is
 }
@@ -96,7 +97,7 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 			op = started // compare with the start, because a promotion or demotion does not apply new parameters
 		}
 		task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
-		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance) {
+		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance || r.hasUnknownDefinition()) {
 			if !status.IsCanceled(op) {
 				r.scheduleCancel(op, task, interval, n)
 			}
@@ -116,6 +117,16 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 			}
 		}
 	}
+}
+
+// hasUnknownDefinition reports whether the resource is unmanaged and has been redefined since its start. The service may
+// run with either definition, depending on whether the administrator has restarted it by hand. A monitor with the wrong
+// one would report a failure, so the resource is not monitored until it is managed or probed again.
+//
+// The monitor of a connection keeps running, because it reports the loss of the node. For compatibility, the result is
+// always false for a CIB that comes from Pacemaker.
+func (r *rsc) hasUnknownDefinition() bool {
+	return r.has(redefined) && !r.Any(status.Managed|status.Blocked|status.IsConnection) && r.s.c.IsRunByQuorate()
 }
 
 // scheduleCancel schedules the cancellation of a recurring operation.
@@ -172,6 +183,9 @@ func (r *rsc) checkConfig(n *node, op *etree.Element) bool {
 func (r *rsc) forceRestart(task string, interval uint, n *node) {
 	a := r.s.opAction(r, r.opKey(task, interval), task, nil, false)
 	a.setReason("resource definition change", true)
+	if interval == 0 {
+		r.mark(redefined)
+	}
 	if r.s.in.Trace {
 		r.s.recordClearedFlag(a, clearedFlag{flag: optional, with: r.ID})
 	}

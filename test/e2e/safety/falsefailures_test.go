@@ -56,3 +56,19 @@ func TestStoppedRoleMonitorSparesNodeWithoutSoftware(t *testing.T) {
 		})
 	}
 }
+
+// The service keeps running with the old parameter, so a monitor with the new one cannot find it.
+func TestChangeOfUnmanagedServiceIsNoFailure(t *testing.T) {
+	for title, setting := range map[string]string{"maintenance": "maintenance=true", "unmanaged": "is-managed=false"} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, service+" op monitor interval=2s on-fail=fence"+preferNode3)
+			option, value, _ := strings.Cut(setting, "=")
+			c.run(1, "crm_resource -r svc --meta -p "+option+" -v "+value)
+			c.awaitIdle(1)
+			c.run(1, "crm_resource -r svc -p mark -v other")
+			c.pause(3 * time.Second)
+			c.run(1, "crm_resource -r svc --meta -d "+option)
+			c.checkNoNodeIsFenced()
+		})
+	}
+}
