@@ -119,7 +119,12 @@ soak:
 # CONCURRENT lists the packages that use goroutines or synchronization. Only these run
 # under the race detector, which would take minutes on the others and find nothing.
 CONCURRENT = $$(git grep -lE '\bgo (func|[a-zA-Z_.]+\()|\.Go\(|"sync(/atomic)?"|"testing/synctest"|google.golang.org/grpc"|/conformance"' -- '*.go' ':!*.pb.go' ':!test/e2e' | \
-	xargs -n1 dirname | sort -u | sed 's|^|./|')
+	xargs -n1 dirname | sort -u | sed 's|^|./|' | grep -vFx $(addprefix -e ,$(SIMULATIONS)))
+# A simulated cluster runs on one goroutine, so only the tests that run several clusters at
+# once can have a data race.
+SIMULATIONS = ./test/sim ./test/internal/stack
+CONCURRENT_SIMULATIONS = ^(TestRings|TestRingRecoversFromEveryPacketLoss|TestRandom.*)$$
+RACE_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short -timeout $(TEST_TIMEOUT)
 
 # check must pass before each commit. It checks formatting, runs golangci-lint (which
 # includes vet) and the race detector, and verifies generated code. atexit_sleep_ms=0
@@ -130,7 +135,8 @@ check: tools
 	  if [ -n "$$out" ]; then echo "gofumpt wants changes in:"; echo "$$out"; exit 1; fi
 	$(TOOLS)/golangci-lint run ./...
 	$(GO) test -vet=off ./internal/arch
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -vet=off -race -short -timeout $(TEST_TIMEOUT) $(CONCURRENT)
+	$(RACE_TEST) $(CONCURRENT)
+	$(RACE_TEST) $(SIMULATIONS) -run '$(CONCURRENT_SIMULATIONS)'
 	$(MAKE) --no-print-directory verify
 
 # bench runs the benchmarks. To compare with Pacemaker, set QUORATE_REAL_SIMULATE to its

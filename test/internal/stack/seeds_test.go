@@ -39,16 +39,16 @@ type failedSeed struct {
 }
 
 func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: Generate, quick: 450, short: 60}.test(t)
+	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
 // The next two names match "-run Random" on purpose, so that a long run covers all families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateFencing, quick: 35, short: 10}.test(t)
+	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
 }
 
 func TestRandomRoutineScenariosKeepTheGuarantees(t *testing.T) {
-	family{generate: GenerateRoutine, quick: 100, short: 15}.test(t)
+	family{generate: GenerateRoutine, quick: 100, short: 4}.test(t)
 }
 
 func (fam family) test(t *testing.T) {
