@@ -30,6 +30,9 @@ type quorumState struct {
 	// The stamped flag is set if the document's latest change has been given a write number ([stamp]) under this
 	// quorum state.
 	stamped bool
+	// The heldChange flag is set if a controller has changed the configuration since the latest stamp. Such a change
+	// gets no stamp of its own, but an administrator's write may repeat it.
+	heldChange bool
 }
 
 // hasTerms reports whether the group's protocol version supports election terms.
@@ -169,6 +172,7 @@ func (c *Core) writesInTerm(origin messaging.MemberID) bool {
 func (c *Core) stampWrite(origin messaging.MemberID) {
 	c.record.countChange(c.group)
 	c.auth.stamped = c.writesInTerm(origin) || c.auth.established && c.auth.standing == standingMajority
+	c.auth.heldChange = c.auth.heldChange && !c.auth.stamped
 	written := &c.record.Written
 	switch {
 	case !c.auth.stamped:
@@ -177,6 +181,11 @@ func (c *Core) stampWrite(origin messaging.MemberID) {
 	default:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	}
+}
+
+// noteHeldChange records that a controller has changed the configuration without a [stamp].
+func (c *Core) noteHeldChange() {
+	c.auth.stamped, c.auth.heldChange = false, true
 }
 
 // stampWeak counts a write that was made with quorum but outside any term (see stamp.Weak). This can make the
@@ -195,17 +204,19 @@ func (c *Core) stampWeak() {
 }
 
 // stampUnchanged handles a configuration write that changed nothing, and reports whether the replication metadata
-// must be stored. The write may repeat a change that was first made without quorum. The change is now being
-// acknowledged, so a later merge must not discard it.
+// must be stored. The write may repeat a change that was first made without quorum, or by a controller. The
+// change is now being acknowledged, so a later merge must not discard it.
 //
 // In a minor [term], the write gets a write number ([stamp]) for that purpose. A major term already makes a merge
-// prefer the document, so in that case the term is only noted in record.Repeated.
+// prefer the document, so in that case the term is only noted in record.Repeated. The exception is a controller's
+// change within the major term, because other documents of the same term may lack it.
 func (c *Core) stampUnchanged(origin messaging.MemberID) bool {
-	if c.auth.established && c.auth.standing == standingMajority && c.record.lastWriteTerm() != c.auth.term {
+	isMajor := c.auth.established && c.auth.standing == standingMajority
+	if isMajor && !c.auth.heldChange && c.record.lastWriteTerm() != c.auth.term {
 		c.record.Repeated = c.auth.term
 		return true
 	}
-	needed := !c.auth.stamped && c.auth.established && c.standingOf(origin) == standingQuorum
+	needed := isMajor && c.auth.heldChange || !c.auth.stamped && c.auth.established && c.standingOf(origin) == standingQuorum
 	if needed {
 		c.stampWrite(origin)
 	}

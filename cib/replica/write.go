@@ -63,6 +63,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 			c.record.AdminEpoch = out.Result.Version.AdminEpoch
 		}
 	}
+	if out.Config && req.HeldOnly {
+		c.noteHeldChange()
+	}
 	if out.Config && !c.hasTerms() {
 		c.noteWriteWithoutTerms(operation.VersionOf(old))
 	}

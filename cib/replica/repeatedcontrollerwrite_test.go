@@ -1,0 +1,43 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+)
+
+// "crm_node -R" first asks the controllers to forget a node, and then deletes the node's entry itself. If the DC's
+// deletion arrives first, the tool's write changes nothing. It is acknowledged with quorum all the same, so it must
+// survive. All nodes lose power before node 3 has stored the deletion. Node 3 starts first and accepts writes without
+// quorum.
+func TestDeletionSurvivesIfControllerMadeItFirst(t *testing.T) {
+	withControl(t, "the DC deletes the entry first", func(t *testing.T, first bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		origin, slow := w.nodes[0], w.nodes[2]
+		w.request(origin, cib.Request{Op: cib.OpCreate, Section: "nodes", Data: []byte(`<node id="retired" uname="node4"/>`)})
+		w.drain()
+		deletion := cib.Request{Op: cib.OpDelete, XPath: "/cib/configuration/nodes/node[@uname='node4']"}
+		if first {
+			byDC := deletion
+			byDC.HeldOnly = true
+			w.request(origin, byDC)
+			w.drain(slow)
+		}
+		w.request(origin, deletion)
+		origin.asked[origin.next] = "deletion"
+		w.drain(slow)
+		if !w.safe["deletion"] {
+			t.Fatal("the deletion was not acknowledged with quorum")
+		}
+		w.rebootOnly(slow)
+		w.commit(slow, 2)
+		w.healAndDrain()
+		if has(origin.core.Root(), "retired") {
+			t.Errorf("the deleted entry is back; node 1 saved %d discarded configurations", len(origin.discarded))
+		}
+	})
+}
