@@ -124,6 +124,9 @@ func (l *simLRM) finish(run queue.Run, res lrmd.Result) {
 func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	c, n := l.n.c, l.n
 	c.checkMayRun(l, op)
+	if c.onAgent != nil {
+		c.onAgent(n, op)
+	}
 	l.runs[run] = op
 	started := c.now
 	rc, forced := c.failures[op.Resource+" "+op.Action+" "+n.name]
@@ -266,7 +269,7 @@ func (k *checker) start(rsc, node string) {
 		k.active[rsc] = m
 	}
 	for other := range m {
-		if other != node && rsc != cloned {
+		if other != node && rsc != cloned && !isCloneName(rsc) {
 			k.violation = fmt.Sprintf("%s started on %s while active on %s", rsc, node, other)
 		}
 	}

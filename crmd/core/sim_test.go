@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/certificate"
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine"
@@ -56,6 +57,8 @@ type cluster struct {
 	check     checker
 	// editView changes each quorum view before a controller receives it. It may be nil.
 	editView viewEdit
+	// onAgent, if set, is called before an agent begins an action.
+	onAgent func(n *simNode, op lrmd.Op)
 	// fenceOK reports whether fencing a target succeeds.
 	fenceOK func(target string) bool
 	fenced  map[string]int

@@ -228,15 +228,17 @@ func (r *rsc) instancesNeededBy(dependent *rsc, task string) []*rsc {
 // sharesHostWith reports whether two resources are active on a common node. A resource inside a bundle counts as
 // running on its container's host.
 func (r *rsc) sharesHostWith(other *rsc) bool {
-	host := func(n *node) *node {
-		if n.IsGuest() && n.Connection.InBundle() {
-			return n.Connection.Launcher.CurrentNode()
-		}
-		return n
-	}
 	return slices.ContainsFunc(r.Nodes(false), func(n *node) bool {
-		return slices.ContainsFunc(other.Nodes(false), func(o *node) bool { return host(n) == host(o) })
+		return slices.ContainsFunc(other.Nodes(false), func(o *node) bool { return bundleHost(n) == bundleHost(o) })
 	})
+}
+
+// bundleHost returns the host of a bundle's guest node, or n itself for any other node.
+func bundleHost(n *node) *node {
+	if n.IsGuest() && n.Connection.InBundle() {
+		return n.Connection.Launcher.CurrentNode()
+	}
+	return n
 }
 
 // enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there

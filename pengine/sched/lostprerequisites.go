@@ -78,18 +78,36 @@ func (r *rsc) gainsOfRole(task string) (gains []*action) {
 	return slices.DeleteFunc(gains, func(a *action) bool { return !a.isRequired() || a.isFutile() })
 }
 
-// regainsLostRole reports whether no instance of the resource keeps a role, and one that lacks the role is going to get
-// it. Unlike [rsc.losesRole], it needs no history of the instance that had the role.
-func (r *rsc) regainsLostRole(task string) bool {
-	keeps := func(instance *rsc) bool {
+// lacksRole reports whether the resource is without a role on all nodes at some point of the transition. Unlike
+// [rsc.losesRole], it needs no history of the instance that had the role.
+func (r *rsc) lacksRole(task string) bool {
+	return !slices.ContainsFunc(r.roleHolders(), func(instance *rsc) bool {
 		keeps, _ := instance.roleChange(task)
 		return keeps
-	}
-	return !slices.ContainsFunc(r.roleHolders(), keeps) && len(r.gainsOfRole(task)) > 0
+	})
 }
 
-// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" if A has been lost. The
-// receiver is B's promotion. Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
+// regainsLostRole reports whether no instance of the resource keeps a role, and one that lacks the role is going to get
+// it.
+func (r *rsc) regainsLostRole(task string) bool {
+	return r.lacksRole(task) && len(r.gainsOfRole(task)) > 0
+}
+
+// regainsRoleBelow reports whether the resource gains a role on the host of a promoted instance, and an order therefore
+// repeats that instance's promotion.
+func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
+	n := dependent.soleActiveNode()
+	if n == nil || !slices.ContainsFunc(dependent.findTask(taskPromote, n, true), (*action).isRequired) {
+		return false
+	}
+	return slices.ContainsFunc(r.gainsOfRole(task), func(gain *action) bool {
+		return gain.node != nil && bundleHost(gain.node) == bundleHost(n)
+	})
+}
+
+// demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" if A has been lost,
+// either everywhere or on the node of B's instance. The receiver is B's promotion.
+// Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
 func (a *action) demoteAfterLossOfPrerequisite() {
 	if a.task != taskPromote || a.rsc == nil {
 		return
@@ -99,8 +117,9 @@ func (a *action) demoteAfterLossOfPrerequisite() {
 		if !in.rel.is(relFirstImpliesThen) || first == nil || first.Top(true) == a.rsc.Top(true) {
 			continue
 		}
-		if task := endingTask(inverse[instanceTask(in.action)]); task != "" && first.regainsLostRole(task) {
-			a.rsc.requireDemotions(in.action, func(*rsc) bool { return true })
+		if task := endingTask(inverse[instanceTask(in.action)]); task != "" {
+			everywhere := first.lacksRole(task)
+			a.rsc.requireDemotions(in.action, func(instance *rsc) bool { return everywhere || first.regainsRoleBelow(task, instance) })
 		}
 	}
 }

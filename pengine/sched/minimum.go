@@ -35,7 +35,10 @@ func (a *action) restartBelowMinimum() {
 // too few prerequisites stay available, even temporarily, it demotes the dependent instances. It does nothing unless
 // the receiver is the ordering's pseudo action.
 func (a *action) demoteBelowMinimum() {
-	if a.minRunnable == 0 || a.isFutile() || !a.fallsBelowMinimum() {
+	if a.minRunnable == 0 || a.isFutile() {
+		return
+	}
+	if isBelow, _ := a.checkMinimum(); !isBelow {
 		return
 	}
 	for _, out := range a.after {
@@ -49,9 +52,16 @@ func (a *action) demoteBelowMinimum() {
 // ordering requires. The receiver is the pseudo action of an ordering with clone-min or
 // require-all=false.
 func (a *action) fallsBelowMinimum() bool {
+	isBelow, changes := a.checkMinimum()
+	return isBelow && changes
+}
+
+// checkMinimum reports whether fewer prerequisites keep their role than an ordering requires, and whether any of them
+// loses or regains the role in this transition.
+func (a *action) checkMinimum() (isBelow, changes bool) {
 	var prerequisites []*rsc
 	var task string
-	keeping, ending := 0, false
+	keeping := 0
 	for _, in := range a.before {
 		r := in.action.rsc
 		if !in.rel.is(relMinRunnable) || slices.Contains(prerequisites, r) {
@@ -63,15 +73,15 @@ func (a *action) fallsBelowMinimum() bool {
 		case taskPromote, taskPromoted:
 			task = taskDemote
 		default:
-			return false
+			return false, false
 		}
 		prerequisites = append(prerequisites, r)
-		ending = ending || r.losesRole(task) || r.regainsLostRole(task)
+		changes = changes || r.losesRole(task) || r.regainsLostRole(task)
 		if r.keepsRole(task) {
 			keeping++
 		}
 	}
-	return ending && keeping < a.minRunnable
+	return len(prerequisites) > 0 && keeping < a.minRunnable, changes
 }
 
 // delayMigrations extends this action's orderings to live migrations: if a resource's start waits for

@@ -60,7 +60,7 @@ func (r *rsc) parseRecurringOp(e *etree.Element) (op recurringOp, ok bool) {
 
 // createRecurringActions creates the recurring actions of the resource.
 func (r *rsc) createRecurringActions() {
-	if r.Any(status.Blocked | status.InMaintenance) || r.hasUnknownDefinition() {
+	if r.Any(status.Blocked|status.InMaintenance) || r.hasUnknownDefinition() {
 		return
 	}
 	var start *action

@@ -13,23 +13,36 @@ import "github.com/quorate/quorate/pengine/status"
 // depends on it. Waiting for the probes prevents this, because an unexpected probe result aborts
 // the transition.
 //
+// A start waits only for the probes of resources that a node lists as possibly active, so that a cold start is not
+// delayed. Without that wait, a prerequisite could return under a running dependent, which would never be restarted.
+//
 // Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
 func (s *scheduler) awaitRelatedProbes() {
-	var probes, waiting []*action
+	var probes, probesOfActive, waiting, starts []*action
 	for _, a := range s.actions {
 		if a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() {
 			continue
 		}
-		switch a.task {
-		case taskMonitor:
-			if a.isProbe() {
-				probes = append(probes, a)
+		switch {
+		case a.isProbe():
+			probes = append(probes, a)
+			if a.node != nil && a.rsc.isReportedBy(a.node) {
+				probesOfActive = append(probesOfActive, a)
 			}
-		case taskStop, taskDemote, taskPromote, taskMigrateTo:
+		case a.task == taskStart:
+			starts = append(starts, a)
+		case a.task == taskStop, a.task == taskDemote, a.task == taskPromote, a.task == taskMigrateTo:
 			waiting = append(waiting, a)
 		}
 	}
+	s.orderAfterRelatedProbes("probed-", probes, waiting)
+	s.orderAfterRelatedProbes("probed-active-", probesOfActive, starts)
+}
+
+// orderAfterRelatedProbes makes each waiting action wait for those of the probes whose resources are related to its
+// own. The prefix names the pseudo actions that it creates for that purpose.
+func (s *scheduler) orderAfterRelatedProbes(prefix string, probes, waiting []*action) {
 	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return
 	}
@@ -49,7 +62,7 @@ func (s *scheduler) awaitRelatedProbes() {
 			continue
 		}
 		if barriers[set] == nil {
-			barriers[set] = s.pseudoAction("probed-" + set.ID)
+			barriers[set] = s.pseudoAction(prefix + set.ID)
 			barriers[set].clear(optional)
 			for _, probe := range open[set] {
 				order(probe, barriers[set], relOrdered)

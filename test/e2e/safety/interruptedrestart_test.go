@@ -42,3 +42,14 @@ func TestStartingPrerequisiteDoesNotSatisfyAnOrderSet(t *testing.T) {
 		"starting": config + "|crm resource start ip2|event start ip2" + check,
 	})
 }
+
+// A prerequisite dies, and a refresh erases the history of its dependent too. The dependent's probe is the slower one.
+func TestRefreshAfterFailureRestartsTheDependent(t *testing.T) {
+	const config = "primitive fs ocf:test:traced\nprimitive app ocf:test:traced\ngroup g fs app\nlocation home g 200: node3" +
+		"|sh echo 2 >slow.monitor.app; rm up.fs.node3"
+	const check = "|idle|sh grep -q 'stop app' events.log"
+	runNestedCases(t, map[string]string{
+		"control": config + "|crm_resource --refresh --force -r fs" + check,
+		"refresh": config + "|crm resource refresh" + check,
+	})
+}

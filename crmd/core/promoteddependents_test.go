@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A promotion is ordered after a clone and colocated with it. The clone's instance fails on the promoted node, and the
+// administrator clears the failure while the group above is stopping. The instance must still be demoted.
+func TestInstanceIsDemotedAfterItsLocalPrerequisiteWasCleanedUp(t *testing.T) {
+	for _, interleave := range []string{"interleave=true", "interleave=false"} {
+		t.Run(interleave, func(t *testing.T) {
+			withControl(t, "cleanup", func(t *testing.T, cleanup bool) {
+				l := layout{basicLayout: basicLayout{
+					resources: cloneXML("nets", plainXML("clnet"), interleave) +
+						cloneXML("ms", statefulXML("cldb"), "promotable=true", interleave) + groupXML("g", "fs", "app"),
+					constraints: stackedXML("nets", "ms+") + stackedXML("ms+", "g"),
+					needs:       chainOf(true, "clnet", "cldb+", "fs", "app"),
+				}}
+				c := newCluster(t, 1, 3, l.config())
+				w := watchLayout(c, l)
+				c.slow["app stop"] = 10 * time.Second
+				n := c.nodeRunning("app")
+				w.kill("clnet", n)
+				c.awaitAgent(n, "app", "stop", time.Minute)
+				c.runFor(5 * time.Second)
+				if cleanup {
+					c.tracef("EVENT cleanup of clnet")
+					c.dc().handleEvent(step.Cleanup{Token: 1 << 41, Req: crmd.CleanupRequest{Resource: "clnet", FailuresOnly: true}})
+				}
+				w.expectRestartOf("cldb+")
+			})
+		})
+	}
+}
+
+// A promotion is ordered after a resource that can run only on node1. That node loses power, and the DC plans again while
+// the group above is stopping. The instance must still be demoted, because its prerequisite stays stopped.
+func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
+	const onlyNode1 = `<rsc_location id="only" rsc="store"><rule id="rule" score="-INFINITY">
+<expression id="other" attribute="#uname" operation="ne" value="node1"/></rule></rsc_location>
+<rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
+	withControl(t, "unrelated change", func(t *testing.T, change bool) {
+		l := layout{basicLayout: basicLayout{
+			resources:   plainXML("store") + cloneXML("ms", statefulXML("cldb"), "promotable=true") + groupXML("g", "fs", "app"),
+			constraints: onlyNode1 + orderXML("store", "ms+") + stackedXML("ms+", "g"),
+			needs:       append(chainOf(false, "store", "cldb+"), chainOf(true, "cldb+", "fs", "app")...),
+		}}
+		c := newCluster(t, 1, 3, l.config())
+		w := watchLayout(c, l)
+		c.slow["app stop"] = 10 * time.Second
+		w.powerOff(c.nodes[0])
+		c.awaitAgent(c.nodes[1], "app", "stop", time.Minute)
+		c.runFor(5 * time.Second)
+		if change {
+			c.tracef("EVENT change of batch-limit")
+			c.setClusterOption("batch-limit", "30")
+		}
+		c.runFor(20 * time.Minute)
+		if on := c.runningOn(promotedOf("cldb")); on != "" {
+			_, reply := runScheduler(c.dc().root.Copy(), c.time().Wall)
+			t.Errorf("cldb is still promoted on %s, although store runs on %q; warnings: %s\n%s",
+				on, c.runningOn("store"), strings.Join(reply.Warnings, "; "), w.story())
+		}
+	})
+}

@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Each prerequisite of each layout is lost on the node of its dependent, and only its own history is erased.
+func TestOrdersSurviveTheErasedHistoryOfEachPrerequisite(t *testing.T) {
+	for i, common := range commonLayouts() {
+		l := layout{basicLayout: common}
+		for _, d := range l.needs {
+			if len(d.first) == 1 && len(d.then) == 1 && d.local && i > 0 {
+				continue // The first layout covers the members of a plain group.
+			}
+			for _, fault := range []string{"dies", "power", "stays down"} {
+				t.Run(strings.Join([]string{l.name, d.first, d.then, fault}, " "), func(t *testing.T) { loseAndErase(t, l, d, fault) })
+			}
+		}
+	}
+}
+
+func loseAndErase(t *testing.T, l layout, d need, fault string) {
+	c := newCluster(t, 1, 3, l.config())
+	w := watchLayout(c, l)
+	if w.checkSettled(); len(w.broken) > 0 {
+		t.Fatalf("%s, without any fault", w.broken[0])
+	}
+	for _, p := range l.primitives() {
+		c.slow[p+" stop"], c.slow[p+" demote"] = 4*time.Second, 4*time.Second
+	}
+	n := w.holders(d.then, nil, false)[0]
+	if !n.hasRole(d.first) {
+		n = w.holders(d.first, nil, false)[0]
+	}
+	id := strings.TrimSuffix(d.first, "+")
+	switch fault {
+	case "power":
+		if len(w.holders(d.first, nil, false)) > 1 || d.local {
+			return
+		}
+		w.powerOff(n)
+		c.runFor(4 * time.Second)
+		c.boot(n.i)
+	case "stays down":
+		for _, o := range w.holders(d.first, nil, false) {
+			w.kill(id, o)
+		}
+		c.startRefresh(id)
+		c.modifyElement(fmt.Sprintf(`<primitive id="%s"><meta_attributes id="%[1]s-meta">
+<nvpair id="%[1]s-t" name="target-role" value="Stopped"/></meta_attributes></primitive>`, id))
+	default:
+		w.kill(id, n)
+		c.tracef("EVENT refresh of %s", id)
+		c.startRefresh(id)
+	}
+	c.runFor(70 * time.Second)
+	w.checkSettled()
+	if fault == "stays down" {
+		w.broken = slices.DeleteFunc(w.broken, func(s string) bool { return strings.Contains(s, "is down") })
+	}
+	if len(w.broken) > 0 {
+		t.Errorf("%s\n%s", w.broken[0], w.story())
+	}
+}

@@ -1,0 +1,116 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// expectRestartOf fails if an order was broken, or if the dependent resource was never stopped or demoted.
+func (w *orderWatch) expectRestartOf(dependent string) {
+	w.c.t.Helper()
+	w.c.runFor(20 * time.Minute)
+	id, action := sideOf(dependent, "stop", "demote")
+	if w.c.countLogged(": "+action+" "+id) == 0 {
+		w.report("%s was never restarted", dependent)
+	}
+	if w.checkSettled(); len(w.broken) > 0 {
+		w.c.t.Errorf("%q\n%s", w.broken, w.story())
+	}
+}
+
+// A prerequisite dies, and the administrator refreshes the resources before the dependent has stopped. The probe of the
+// dependent takes a second. The prerequisite must not start before the dependent has been found and stopped.
+func TestPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
+	for name, l := range map[string]basicLayout{
+		"group": {resources: groupXML("g", "fs", "app"), needs: chainOf(true, "fs", "app")},
+		"order": {resources: plainXML("fs") + plainXML("app"), constraints: stackedXML("fs", "app"), needs: chainOf(true, "fs", "app")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withControl(t, "refresh", func(t *testing.T, refresh bool) {
+				c := newCluster(t, 1, 3, layout{basicLayout: l}.config())
+				w := watchLayout(c, layout{basicLayout: l})
+				c.slow["app monitor"] = time.Second
+				c.runFor(3 * time.Second)
+				w.kill("fs", c.nodeRunning("fs"))
+				c.runFor(time.Second)
+				if refresh {
+					c.tracef("EVENT refresh")
+					c.startRefresh("")
+				}
+				w.expectRestartOf("app")
+			})
+		})
+	}
+}
+
+func separateNodes() layout {
+	return layout{basicLayout: basicLayout{
+		resources:   plainXML("nfs") + groupXML("g", "app", "web"),
+		constraints: orderXML("nfs", "g") + homeXML("nfs", "node1") + homeXML("g", "node2"),
+		needs:       append(chainOf(false, "nfs", "app"), chainOf(true, "app", "web")...),
+	}}
+}
+
+// The node of a prerequisite is fenced. The dependent group is refreshed while it is stopping on another node.
+func TestLostPrerequisiteWaitsForTheProbeOfItsDependent(t *testing.T) {
+	withControl(t, "refresh", func(t *testing.T, refresh bool) {
+		c := newCluster(t, 1, 3, separateNodes().config())
+		w := watchLayout(c, separateNodes())
+		c.slow["app monitor"], c.slow["web stop"] = time.Second, 10*time.Second
+		c.runFor(3 * time.Second)
+		w.powerOff(c.nodes[0])
+		c.runFor(5 * time.Second)
+		if refresh {
+			c.tracef("EVENT refresh of app")
+			c.startRefresh("app")
+		}
+		w.expectRestartOf("app")
+	})
+}
+
+// The node of a prerequisite loses power, and the controller on the dependent's node restarts.
+func TestLostPrerequisiteWaitsForADependentWhoseControllerRestarts(t *testing.T) {
+	for _, at := range []time.Duration{500, 1100, 1600, 2500, 4000, 9000} {
+		for _, away := range []time.Duration{200 * time.Millisecond, 1 * time.Second, 2800 * time.Millisecond} {
+			t.Run((at*time.Millisecond).String()+" "+away.String(), func(t *testing.T) {
+				l := separateNodes()
+				c := newCluster(t, 1, 3, l.config())
+				w := watchLayout(c, l)
+				c.slow["web stop"] = 10 * time.Second
+				w.powerOff(c.nodes[0])
+				c.runFor(at * time.Millisecond)
+				c.tracef("EVENT the controller of node2 dies")
+				c.killCRM(1, away)
+				w.expectRestartOf("app")
+			})
+		}
+	}
+}
+
+// The node of a prerequisite is fenced. The node of the dependent group is cut off while the group is stopping, and its
+// fencing fails. The prerequisite must not start while the dependent may still run.
+func TestLostPrerequisiteWaitsForTheFencingOfItsDependent(t *testing.T) {
+	withControl(t, "the first node is already fenced", func(t *testing.T, late bool) {
+		l := separateNodes()
+		l.constraints += homeXML("fence", "node5")
+		c := newCluster(t, 1, 5, strings.Replace(l.config(), "</cluster_property_set>",
+			`<nvpair id="nq" name="no-quorum-policy" value="freeze"/></cluster_property_set>`, 1))
+		w := watchLayout(c, l)
+		c.slow["web stop"] = 10 * time.Second
+		c.fenceOK = func(target string) bool { return target != "node2" }
+		w.powerOff(c.nodes[0])
+		if late {
+			c.runFor(5 * time.Second)
+		}
+		c.tracef("EVENT node2 is cut off")
+		c.split(map[int]int{1: 1})
+		c.runFor(time.Minute)
+		if len(w.broken) > 0 {
+			t.Errorf("%q\n%s", w.broken, w.story())
+		}
+	})
+}
