@@ -224,7 +224,7 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 		if e.Device.Unfences {
 			c.tracef("%s has %s turn the disks of %s %s", n.name, e.Device.ID, e.Run.Target, e.Run.Action)
 			c.setDiskCutOff(e.Run.Target, e.Run.Action != "on")
-		} else if e.Device.Agent == harmlessAgent {
+		} else if e.Device.Agent == harmlessAgent || strings.HasPrefix(e.Device.Agent, "fence_heuristics_") {
 			c.tracef("%s leaves %s running", e.Device.ID, e.Run.Target)
 		} else if c.devicesLie && c.inRingWith(n, e.Run.Target) {
 			c.tracef("%s ran %s against %s in vain", n.name, e.Device.ID, e.Run.Target)

@@ -89,11 +89,12 @@ func (d *Device) Targets(target string) (can, sure bool) {
 	return true, false
 }
 
-func (d *Device) isHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
+// IsHeuristic reports whether the device only checks a condition and switches nothing.
+func (d *Device) IsHeuristic() bool { return strings.HasPrefix(d.Agent, "fence_heuristics_") }
 
 // MayName reports whether the result of a fencing level can name the device with the given ID. A result names the
 // level's first device that is not a heuristic, or the very first one if it comes from an older release.
 func MayName(level []Device, id string) bool {
-	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.isHeuristic() })
+	at := slices.IndexFunc(level, func(d Device) bool { return d.ID == id || !d.IsHeuristic() })
 	return at >= 0 && level[at].ID == id
 }

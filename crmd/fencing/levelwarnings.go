@@ -56,7 +56,7 @@ func missingLevelProblems(c *status.Cluster, devices []Device) []string {
 		}
 		for l := range document.Children(document.Section(c.Root, "fencing-topology"), "fencing-level") {
 			level, _ := findDevices(devices, strings.Split(document.Get(l, "devices"), ","))
-			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can || d.isHeuristic() })
+			level = slices.DeleteFunc(level, func(d Device) bool { can, _ := d.Targets(n.Name); return !can || d.IsHeuristic() })
 			if len(level) > 1 {
 				list = append(list, fmt.Sprintf("%s has no fencing level, so it counts as fenced if only one of %s and %s succeeds: "+
 					"add the node to fencing-topology", n.Name, level[0].ID, level[1].ID))
@@ -102,7 +102,7 @@ func rebootInLevelProblems(c *status.Cluster, devices []Device) []string {
 	var list []string
 	for _, n := range c.Nodes {
 		for _, level := range Levels(c.Root, devices, n.Name) {
-			switches := slices.DeleteFunc(level, func(d Device) bool { return d.isHeuristic() || d.Unfences })
+			switches := slices.DeleteFunc(level, func(d Device) bool { return d.IsHeuristic() || d.Unfences })
 			for _, d := range switches[:max(len(switches)-1, 0)] {
 				if d.Params["pcmk_off_action"] == "reboot" {
 					list = append(list, d.ID+": with pcmk_off_action=reboot, the devices of its level are never all off, "+

@@ -148,6 +148,12 @@ func (l *level) currentStep() *step {
 	return nil
 }
 
+// hasActed reports whether a device of the level has switched something. From then on, the level has to be completed.
+// A heuristic does not count, because it only checks a condition.
+func (l *level) hasActed() bool {
+	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return !st.device.IsHeuristic() })
+}
+
 func (l *level) advance() {
 	l.at++
 	l.tried = map[string]bool{}
@@ -299,6 +305,6 @@ func (o *op) seekStep(device, action string) {
 // decisiveDevice returns the ID of the device that a level's result names. That device decides whether the target has
 // to leave the ring. It is the first one, apart from heuristics, which only check a condition and switch nothing.
 func (l *level) decisiveDevice() string {
-	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.isHeuristic() })
+	at := slices.IndexFunc(l.steps, func(st step) bool { return !st.device.IsHeuristic() })
 	return l.steps[max(at, 0)].device.ID
 }

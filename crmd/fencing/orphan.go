@@ -67,12 +67,12 @@ func (l *Log) ClientAsks(target string, isHere func(node string) bool) bool {
 	})
 }
 
-// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet. It returns false
-// if the operation has not been announced. That can happen under a DC of an older release, which starts the first
-// device before the announcement.
-func (l *Log) AwaitsFirstDevice(op string) bool {
+// AwaitsFirstDevice reports whether an operation is pending and none of its devices has succeeded yet, apart from
+// heuristics. It returns false if the operation has not been announced. That can happen under a DC of an older release,
+// which starts the first device before the announcement.
+func (l *Log) AwaitsFirstDevice(op string, isHeuristic func(device string) bool) bool {
 	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op }) &&
-		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK })
+		!slices.ContainsFunc(l.attemptsOf(op), func(a attempt) bool { return a.answer != nil && a.answer.OK && !isHeuristic(a.Device) })
 }
 
 // quorumWait is how long a partition without quorum holds a client's request to fence an absent node from storage
@@ -87,7 +87,7 @@ const quorumWait = 30 * time.Second
 func (c *Coordinator) standingFor(m callContext, o *op) Standing {
 	here := slices.DeleteFunc(o.requests(), func(req Request) bool { return !m.hasRunner(req.Origin) })
 	switch {
-	case c.Standing == nil, o.levels[0].at > 0, slices.ContainsFunc(here, Request.isFromCluster):
+	case c.Standing == nil, o.levels[0].hasActed(), slices.ContainsFunc(here, Request.isFromCluster):
 		return Entitled
 	case len(here) == 0:
 	case !o.cutsOffAbsentNode(m):

@@ -34,7 +34,7 @@ func (c *Coordinator) RecallUnplanned(runners []Runner) []Recall {
 // whyRecall returns the reason to recall the current run of a fencing, or "" if the run is still needed.
 func (c *Coordinator) whyRecall(m callContext, o *op) string {
 	switch t := c.target(m, o.req.Target); {
-	case o.levels[0].at > 0:
+	case o.levels[0].hasActed():
 		// The DC has to check whether the target has rebooted during the device's delay. The node that runs the
 		// device cannot check that, because the target's boot ID is sent only for the first device of a level.
 		return c.whyObsolete(m, o)

@@ -58,7 +58,7 @@ func (c *Coordinator) updateLevel(o *op) bool {
 	}
 	o.recordFailure(Answer{Cause: NoDevice, Why: reconfiguredWhy(o.req.Target)})
 	l.incomplete = true
-	if l.at == 0 {
+	if !l.hasActed() {
 		o.levels = o.levels[1:]
 	}
 	return true

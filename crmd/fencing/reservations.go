@@ -54,7 +54,7 @@ func (d *Device) warnNoUnfencing() string {
 func findOtherDisk(level, devices []Device) (Device, bool) {
 	var revoked []string
 	for _, d := range level {
-		if len(d.ReservedDisks()) == 0 && !d.isHeuristic() {
+		if len(d.ReservedDisks()) == 0 && !d.IsHeuristic() {
 			return Device{}, false
 		}
 		revoked = append(revoked, d.ReservedDisks()...)

@@ -178,10 +178,10 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
-	case (c.hasEscaped(m, o) || l.at == 0 && c.hasRebooted(m, o)) && !o.isClientPowerOff():
+	case (c.hasEscaped(m, o) || !l.hasActed() && c.hasRebooted(m, o)) && !o.isClientPowerOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
-	case l.at > 0:
-		return "" // A level whose first step has run is never canceled halfway.
+	case l.hasActed():
+		return "" // A level is never canceled halfway.
 	case o.wasRefused && o.req.Epoch != c.log.epoch && !slices.ContainsFunc(o.requests(), isFromClient):
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:
@@ -215,7 +215,7 @@ func (c *Coordinator) withdraw(m callContext, o *op, why string) {
 // setConditions sets the conditions under which the device run r may proceed, such as "only if the target is still
 // absent". The node that runs the device checks them.
 func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
-	first := o.levels[0].at == 0
+	first := !o.levels[0].hasActed()
 	if first && c.hasRebooted(m, o) {
 		// The target has rebooted. Only a client's power-off request is still valid after a reboot,
 		// and it now applies to the new boot.

@@ -36,7 +36,7 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	}
 	for _, d := range devices {
 		switch can, known := d.Targets(target); {
-		case grouped[d.ID] || d.isHeuristic():
+		case grouped[d.ID] || d.IsHeuristic():
 		case can && known:
 			sure = append(sure, []Device{d})
 		case can:
@@ -77,7 +77,7 @@ func topologyLevels(root *etree.Element, devices []Device, target string) ([][]D
 
 // canFence reports whether a level has a device that acts on its target. A heuristic only checks a condition.
 func canFence(level []Device) bool {
-	return slices.ContainsFunc(level, func(d Device) bool { return !d.isHeuristic() })
+	return slices.ContainsFunc(level, func(d Device) bool { return !d.IsHeuristic() })
 }
 
 // findDevices returns the devices with the given IDs, and reports whether all of them exist.

@@ -64,7 +64,7 @@ func (l *Node) whyOutOfReach(run *wire.FenceRun) string {
 	}
 	// Find out whether this is the first device of a fencing level. Only the order for a first device has a boot ID.
 	// It does not always have one, so also check this node's record of the fencing operation.
-	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op)
+	begins := run.BootID != "" || l.Fences.AwaitsFirstDevice(run.Op, l.IsHeuristic)
 	if run.Action == "on" || !begins {
 		return ""
 	}

@@ -267,6 +267,11 @@ func (c *Cluster) CutsOff(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.Unfences })
 }
 
+// IsHeuristic reports whether a fence device only checks a condition and switches nothing.
+func (c *Cluster) IsHeuristic(device string) bool {
+	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool { return d.ID == device && d.IsHeuristic() })
+}
+
 // IsWatchdog reports whether a fence device fences by waiting for the target's watchdog.
 func (c *Cluster) IsWatchdog(device string) bool {
 	return c.Root != nil && slices.ContainsFunc(c.Devices(""), func(d fencing.Device) bool {

@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+)
+
+// levelCluster returns a cluster with one fencing level. The device "fence" switches a node off, and the device
+// "first" has the given agent and leaves the node running.
+func levelCluster(t *testing.T, agent string, hasFirst bool) *cluster {
+	t.Helper()
+	level := "fence"
+	if hasFirst {
+		level = "first,fence"
+	}
+	config := strings.NewReplacer(
+		"</resources>", `<primitive id="first" class="stonith" type="`+agent+`"/></resources>`,
+		"<constraints/>", `<constraints/><fencing-topology>
+<fencing-level id="l" target-pattern="node.*" index="1" devices="`+level+`"/></fencing-topology>`,
+	).Replace(withOption(fencedConfig(), "stonith-action", "off"))
+	return newCluster(t, 1, 3, config).bootAndSettle()
+}
+
+func heuristicCluster(t *testing.T, hasHeuristic bool) *cluster {
+	t.Helper()
+	c := levelCluster(t, "fence_heuristics_ping", hasHeuristic)
+	c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
+	return c
+}
+
+func (c *cluster) wantNoFencings() {
+	c.t.Helper()
+	for _, n := range c.nodes {
+		c.wantFencings(n.name, 0)
+	}
+}
+
+func TestNodeThatReturnsDuringTheDelayAfterAHeuristicIsSpared(t *testing.T) {
+	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
+		c := heuristicCluster(t, hasHeuristic)
+		c.split(map[int]int{(c.dc().i + 1) % 3: 1})
+		c.runFor(6 * time.Second)
+		c.heal()
+		c.runFor(10 * time.Second)
+		if !c.allJoined() || !c.allRunning() {
+			c.fatalf("the cluster has not recovered from the split")
+		}
+		c.runFor(time.Minute)
+		c.wantNoFencings()
+	})
+}
+
+func TestCleanupDuringTheDelayAfterAHeuristicSparesTheNode(t *testing.T) {
+	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
+		c := heuristicCluster(t, hasHeuristic)
+		c.failStopOn(c.nodes[(c.dc().i+1)%3])
+		c.runFor(10 * time.Second)
+		c.cleanUp(crmd.CleanupRequest{FailuresOnly: true})
+		c.runFor(time.Minute)
+		c.wantNoFencings()
+	})
+}
+
+// The node that waits for the delay is isolated, and its target forms the majority with the third node.
+func TestMinorityDropsTheDelayedFencingAfterAHeuristic(t *testing.T) {
+	withControl(t, "heuristic", func(t *testing.T, hasHeuristic bool) {
+		c := heuristicCluster(t, hasHeuristic)
+		runner := c.dc()
+		target := c.nodes[(runner.i+1)%3]
+		c.configure("constraints", `<constraints><rsc_location id="runner" rsc="fence" node="`+runner.name+`" score="INFINITY"/></constraints>`)
+		c.split(map[int]int{target.i: 1})
+		c.runFor(10 * time.Second)
+		c.heal()
+		c.split(map[int]int{runner.i: 1})
+		c.runFor(2 * time.Minute)
+		c.wantFencings(target.name, 0)
+	})
+}
+
+// The switch fails at first. The node has long been a member again when another node repeats the attempt.
+func TestTimedOutSwitchIsNotRetriedAgainstANodeThatHasReturned(t *testing.T) {
+	withControl(t, "heuristic", func(t *testing.T, hasFirst bool) {
+		c := levelCluster(t, "fence_heuristics_ping", hasFirst)
+		target := (c.dc().i + 1) % 3
+		c.killCRM(target, 100*time.Millisecond) // The youngest controller does not become the DC when it returns.
+		c.runFor(time.Minute)
+		c.deadDevice = "fence"
+		c.split(map[int]int{target: 1})
+		c.runFor(6 * time.Second)
+		c.heal()
+		c.deadDevice = ""
+		c.runFor(3 * time.Minute)
+		c.wantNoFencings()
+	})
+}
+
+// The result of a fencing arrives just as the new boot of its target joins the group.
+func TestRebootedNodeIgnoresTheResultThatArrivesAsItJoins(t *testing.T) {
+	const answerDelay = 10 * time.Second
+	run := func(t *testing.T, lead time.Duration) {
+		c := newCluster(t, 1, 3, fencedConfig()).bootAndSettle()
+		n := c.nodes[(c.dc().i+1)%3]
+		c.fenceAnswerDelay = answerDelay
+		c.crash(n.i)
+		for c.fenced[n.name] == 0 {
+			c.runFor(100 * time.Microsecond)
+		}
+		c.runFor(answerDelay - lead)
+		c.boot(n.i)
+		c.runFor(2 * time.Minute)
+		if !n.up || !n.crm {
+			t.Errorf("booted %v before the answer: up=%v, exit=%v, fencings=%d", lead, n.up, n.exited, c.fenced[n.name])
+		}
+	}
+	t.Run("control", func(t *testing.T) { run(t, time.Second); run(t, -time.Second) })
+	t.Run("same moment", func(t *testing.T) {
+		for lead := -4 * time.Millisecond; lead < 10*time.Millisecond; lead += 500 * time.Microsecond {
+			run(t, lead)
+		}
+	})
+}
