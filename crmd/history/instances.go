@@ -25,10 +25,23 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 // ExpectArrival notes that a live migration to this node has been ordered. From now on, [Node.ActiveList] includes
 // the resource, although it has not been seen active here yet. Until it has, even a stop does not take it off that
 // list, because the migration can complete after the stop.
-func (n *Node) ExpectArrival(id string) { n.arriving[id] = true }
+func (n *Node) ExpectArrival(migrateTo lrmd.Op) {
+	id := migrateTo.Resource
+	n.arriving[id] = lrmd.Instance{Resource: id, Agent: migrateTo.Agent, Params: InstanceParams(migrateTo.Params)}
+}
+
+// Arrival returns the agent and parameters of the migration that may have brought a resource to this node. It returns
+// false if the resource has been stopped or seen active here since.
+func (n *Node) Arrival(id string) (lrmd.Instance, bool) {
+	i := n.arriving[id]
+	return i, i.Known()
+}
 
 // ExpectsArrival reports whether a migration to this node was ordered, and the resource has not been seen active since.
-func (n *Node) ExpectsArrival(id string) bool { return n.arriving[id] }
+func (n *Node) ExpectsArrival(id string) bool {
+	_, ok := n.arriving[id]
+	return ok
+}
 
 // ActiveList lists the resources that may be active on this node. The result has the format of [activelist.Attr]. The
 // arguments name resources to leave out. An entry has no agent if the resource is only suspected to be active, for

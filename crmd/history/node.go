@@ -157,7 +157,7 @@ type Node struct {
 	// change this field.
 	instances lrmd.Instances
 	// The arriving set holds the resources that a live migration may bring to this node. See [Node.ExpectArrival].
-	arriving map[string]bool
+	arriving lrmd.Instances
 }
 
 // NewNode creates an empty history.
@@ -165,7 +165,7 @@ func NewNode(uuid, name string) *Node {
 	return &Node{
 		uuid: uuid, name: name,
 		resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}, instances: lrmd.Instances{},
-		arriving: map[string]bool{},
+		arriving: lrmd.Instances{},
 	}
 }
 
@@ -213,6 +213,8 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	n.copyInstance(r)
 	if res.Status != lrmd.StatusPending && res.ShowsActive() {
 		delete(n.arriving, op.Resource)
+	} else if n.ExpectsArrival(op.Resource) && op.Action == "stop" && res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK {
+		n.arriving[op.Resource] = lrmd.Instance{Resource: op.Resource}
 	}
 	for _, e := range records {
 		r.store(e)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
@@ -41,19 +42,19 @@ func (l *Node) noteMigrationOrder(m *wire.Invoke) {
 	}
 	if target := a.Attr("CRM_meta_migrate_target"); strings.EqualFold(target, l.name) {
 		l.watchdog.resourcesMigrate = true // This node's CIB may not show allow-migrate yet.
-		l.expectArrival(a.Primitive)
+		l.expectArrival(a)
 	} else if r := l.remotes[target]; r != nil {
-		r.expectArrival(a.Primitive)
+		r.expectArrival(a)
 	}
 }
 
 // expectArrival lists a resource as possibly active on the target of its migration. If the migration is interrupted,
 // the scheduler then probes the target even if probes are turned off.
-func (l *machine) expectArrival(rsc *graph.Primitive) {
-	if rsc == nil {
+func (l *machine) expectArrival(migrateTo *graph.Action) {
+	if migrateTo.Primitive == nil {
 		return
 	}
-	l.history.ExpectArrival(rsc.ID)
+	l.history.ExpectArrival(history.Operation(migrateTo, ""))
 	if l.mayWriteHistory() {
 		l.listActive()
 	}

@@ -39,6 +39,11 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 // parameters the agent might not find the instance.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
+	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
+		// The agent has changed during a migration to this node. A mere difference in the parameters does not count,
+		// because a rule can give the source other values than this node.
+		i, known = arrival, true
+	}
 	switch {
 	case !known:
 		return op

@@ -28,7 +28,8 @@ func (s *scheduler) checkHistory() {
 			// transition connects to the new address.
 			n.Connection.SetNextRole(status.RoleStopped, "a change of its address")
 		}
-		if !n.Maintenance && !isAvailable(n) {
+		isChecked := n.Maintenance || isAvailable(n)
+		if !isChecked && (!n.Online || n.Unclean) {
 			continue
 		}
 		state := document.ChildWith(document.Child(s.c.Root, "status"), "node_state", "uname", n.Name)
@@ -37,33 +38,59 @@ func (s *scheduler) checkHistory() {
 				continue
 			}
 			for _, l := range slices.Backward(s.c.Named(document.ID(e))) {
-				if l.Variant == status.Primitive {
+				if l.Variant != status.Primitive {
+					continue
+				}
+				if isChecked {
 					s.of[l].checkHistory(e, n)
+				}
+				if !isChecked || !s.of[l].activeOn(n) {
+					s.of[l].cancelForMaintenance(e, n)
 				}
 			}
 		}
 	}
 }
 
+// cancelForMaintenance cancels the recurring operations that [rsc.checkHistory] does not look at, if the resource is in
+// maintenance. Those are the operations on a node in standby, and the monitors for the Stopped role. Pacemaker leaves them
+// running, so nothing is canceled for a CIB that comes from Pacemaker.
+func (r *rsc) cancelForMaintenance(e *etree.Element, n *node) {
+	isMonitored := r.activeOn(n) || r.Is(status.Unique) // Anonymous clones have no monitors for the Stopped role.
+	if !r.Is(status.InMaintenance) && !n.Maintenance || !isMonitored || r.Is(status.Removed) || !r.s.c.IsRunByQuorate() {
+		return
+	}
+	ops, start, stop := status.SortedHistory(e)
+	for _, op := range ops[max(start, stop, 0):] {
+		if interval := status.HistoryInterval(op); interval > 0 && !status.IsCanceled(op) {
+			r.scheduleCancel(op, document.Get(op, "operation"), interval, n)
+		}
+	}
+}
+
+// hasOtherAgent reports whether the resource's class, provider or type differs from the one in its history entry.
+func (r *rsc) hasOtherAgent(e *etree.Element) bool {
+	return slices.ContainsFunc([]string{"type", "class", "provider"}, func(name string) bool {
+		a, okA := document.Lookup(r.XML, name)
+		b, okB := document.Lookup(e, name)
+		return a != b || okA != okB
+	})
+}
+
 // agentChanged reports whether the resource's class, provider or type differs from the one
 // in its history entry. If the agent has changed and the resource is active, a restart is
 // scheduled.
 func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
-	is := false
-	for _, name := range []string{"type", "class", "provider"} {
-		a, okA := document.Lookup(r.XML, name)
-		b, okB := document.Lookup(e, name)
-		if a != b || okA != okB {
-			is = true
-			r.s.unfence(r, n, "Device definition changed")
-		}
+	if !r.hasOtherAgent(e) {
+		return false
 	}
-	if is && active {
+	r.s.unfence(r, n, "Device definition changed")
+	if active {
 		r.taskAction(taskStop, n, false)
 		r.Set(status.StartPending)
 		r.mark(redefined)
 	}
-	return is
+	return true
 }
 
 func (r *rsc) checkHistory(e *etree.Element, n *node) {

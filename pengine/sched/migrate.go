@@ -22,7 +22,7 @@ func (r *rsc) canMigrate(current *node) bool {
 		!slices.Contains(r.s.noMigration, r.ID)
 }
 
-// forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its
+// forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its agent or
 // parameters have changed. A migration would carry the old parameters to the target, but record the new
 // ones there, so the change would never take effect. Remote connections are exempt, because their
 // migration makes a new connection.
@@ -37,14 +37,18 @@ func (s *scheduler) forbidOutdatedMigrations() {
 	}
 }
 
-// needsRestartOn reports whether the parameters with which the resource became active on node n differ
+// needsRestartOn reports whether the agent or parameters with which the resource became active on node n differ
 // from the configured ones in a way that a reload cannot apply. The node may be nil.
 func (r *rsc) needsRestartOn(n *node) bool {
 	if n == nil {
 		return false
 	}
 	c := r.s.c
-	ops, start, stop := status.SortedHistory(c.History(n.Name, cmp.Or(r.HistoryID, r.ID)))
+	history := c.History(n.Name, cmp.Or(r.HistoryID, r.ID))
+	if history != nil && r.hasOtherAgent(history) {
+		return true
+	}
+	ops, start, stop := status.SortedHistory(history)
 	if start <= stop || status.HistoryInterval(ops[start]) > 0 {
 		return false
 	}
