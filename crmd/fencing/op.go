@@ -149,7 +149,7 @@ func (l *level) currentStep() *step {
 }
 
 // hasActed reports whether a device of the level has switched something. From then on, the level has to be completed.
-// A heuristic does not count, because it only checks a condition.
+// Heuristics are ignored, because they only check a condition.
 func (l *level) hasActed() bool {
 	return slices.ContainsFunc(l.steps[:l.at], func(st step) bool { return !st.device.IsHeuristic() })
 }

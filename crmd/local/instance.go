@@ -40,7 +40,7 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
-		// The agent has changed during a migration to this node. A mere difference in the parameters does not count,
+		// The agent has changed during a migration to this node. A mere difference in the parameters is ignored,
 		// because a rule can give the source other values than this node.
 		i, known = arrival, true
 	}
