@@ -71,3 +71,38 @@ func TestInstanceIsDemotedIfItsLostPrerequisiteCannotReturn(t *testing.T) {
 		}
 	})
 }
+
+// The prerequisite runs on enough nodes throughout, so the order holds and the instance has to stay promoted.
+func TestInstanceStaysPromotedWhileItsPrerequisiteIsAvailable(t *testing.T) {
+	const home = `<rsc_location id="home" rsc="ms" role="Promoted" node="node2" score="1000"/>`
+	for name, test := range map[string]struct {
+		meta   []string
+		change func(c *cluster)
+	}{
+		"the prerequisite returns to its node": {change: func(c *cluster) {
+			for _, score := range []string{"-INFINITY", "0"} {
+				c.modify("constraints", `<rsc_location id="ban" rsc="nets" node="node2" score="`+score+`"/>`)
+				c.runFor(15 * time.Second)
+			}
+		}},
+		"the unmanaged prerequisite gets another agent": {meta: []string{"clone-min=2"}, change: func(c *cluster) {
+			c.modifyElement(plainXML("clnet", "is-managed=false"))
+			c.runFor(time.Second)
+			c.modifyElement(`<primitive id="clnet" type="Other"/>`)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := layout{basicLayout: basicLayout{
+				resources:   cloneXML("nets", plainXML("clnet"), test.meta...) + cloneXML("ms", statefulXML("cldb"), "promotable=true"),
+				constraints: orderXML("nets", "ms+") + home,
+			}}
+			c := newCluster(t, 1, 3, l.config())
+			w := watchLayout(c, l)
+			test.change(c)
+			c.runFor(time.Minute)
+			if c.countLogged(": demote cldb") > 0 || c.runningOn(promotedOf("cldb")) != "node2" {
+				t.Errorf("cldb did not stay promoted on node2\n%s", w.story())
+			}
+		})
+	}
+}

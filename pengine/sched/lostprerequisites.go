@@ -106,8 +106,8 @@ func (r *rsc) regainsRoleBelow(task string, dependent *rsc) bool {
 }
 
 // demoteAfterLossOfPrerequisite enforces a mandatory order such as "start A, then promote B" if A has been lost,
-// either everywhere or on the node of B's instance. The receiver is B's promotion.
-// Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
+// either everywhere or on the node of B's instance. The latter matters only if the two are interleaved or colocated. The
+// receiver is B's promotion. Normally the stop of A requires the demotion of B; see [scheduler.demoteBeforeStop].
 func (a *action) demoteAfterLossOfPrerequisite() {
 	if a.task != taskPromote || a.rsc == nil {
 		return
@@ -118,10 +118,19 @@ func (a *action) demoteAfterLossOfPrerequisite() {
 			continue
 		}
 		if task := endingTask(inverse[instanceTask(in.action)]); task != "" {
-			everywhere := first.lacksRole(task)
-			a.rsc.requireDemotions(in.action, func(instance *rsc) bool { return everywhere || first.regainsRoleBelow(task, instance) })
+			everywhere, isLocal := first.lacksRole(task), canInterleave(in.action, a) || a.rsc.mustRunWith(first)
+			a.rsc.requireDemotions(in.action, func(instance *rsc) bool {
+				return everywhere || isLocal && first.regainsRoleBelow(task, instance)
+			})
 		}
 	}
+}
+
+// mustRunWith reports whether a mandatory colocation places the resource with another one.
+func (r *rsc) mustRunWith(other *rsc) bool {
+	return slices.ContainsFunc(r.s.of[r.Top(true)].thisWith, func(c *colocation) bool {
+		return c.score >= infinity && c.primary.Top(true) == other.Top(true)
+	})
 }
 
 // keepsEnoughInstances reports whether enough instances keep their role throughout the transition to satisfy an order.
