@@ -7,6 +7,7 @@ import (
 	"context"
 	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,7 +16,9 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cli/cibsource"
 	"github.com/quorate/quorate/cli/exit"
+	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/lrmd/classes"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -128,7 +131,35 @@ func (k *invocation) runAgentAction() error {
 		}
 	}
 	maps.Copy(a.Params, k.o.overrides)
-	return k.runAgent(a)
+	err = k.runAgent(a)
+	if a.rsc != "" && (a.Action == "start" || a.Action == "promote") {
+		k.probeIfUnmanaged(a.rsc) // Even a failed action may have left the service running.
+	}
+	return err
+}
+
+// probeIfUnmanaged has the cluster probe an unmanaged resource on this node, after it was started or promoted by hand.
+// Without the probe, the cluster would not know of that service or of its parameters, and could start a second copy when
+// it manages the resource again.
+func (k *invocation) probeIfUnmanaged(id string) {
+	r := k.c.FindResource(id, status.MatchExact)
+	isUnmanagedOn := func(n *status.Node) bool { return n != nil && (n.Maintenance || !r.Is(status.Managed)) }
+	if cibsource.File(k.io) != "" || r == nil || !slices.ContainsFunc(k.c.Nodes, isUnmanagedOn) {
+		return
+	}
+	err := k.withController(func(c crmd.Controller) error {
+		ctx, cancel := context.WithTimeout(k.ctx, cleanupTimeout)
+		defer cancel()
+		self, err := c.Status(ctx)
+		if err != nil || !isUnmanagedOn(k.c.FindNode(self.Node)) {
+			return err
+		}
+		return c.Cleanup(ctx, crmd.CleanupRequest{Resource: status.StripInstance(id), Node: self.Node})
+	})
+	if err != nil {
+		k.io.Errorf("crm_resource: warning: the cluster does not know of this action; "+
+			"run crm_resource --refresh -r %s before the cluster manages the resource again (%v)\n", status.StripInstance(id), err)
+	}
 }
 
 func (k *invocation) runAgent(a agentCall) error {

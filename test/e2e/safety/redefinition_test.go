@@ -107,6 +107,24 @@ func TestAgentChangeDuringMigrationKeepsOneCopy(t *testing.T) {
 	}
 }
 
+// During maintenance, the administrator restarts the service on its own node with a new parameter. The service is due
+// to move when the maintenance ends.
+func TestServiceReconfiguredDuringMaintenanceKeepsOneCopy(t *testing.T) {
+	for title, change := range map[string]string{"control": "mark -v a", "new parameter": "mark -v b"} {
+		t.Run(title, func(t *testing.T) {
+			playStrict(t, strictService+"\nlocation home svc 100: node1", maintenanceOn, "idle",
+				"crm_resource -r svc --force-stop --force", "crm_resource -r svc -p "+change,
+				"crm_resource -r svc --force-start --force", "crm resource ban svc node1", maintenanceOff, "idle")
+		})
+	}
+}
+
+// During maintenance, the administrator moves the service from node3 to node1 by hand, and does not refresh it.
+func TestServiceMovedByHandDuringMaintenanceKeepsOneCopy(t *testing.T) {
+	playStrict(t, strictService+preferNode3, maintenanceOn, "idle",
+		"hook start-svc rm up-$id-node3", "crm_resource -r svc --force-start --force", maintenanceOff, "idle", "pause", "idle")
+}
+
 // The service is briefly unwell while the administrator works on it.
 func TestMaintenanceCancelsMonitorOnStandbyNode(t *testing.T) {
 	for title, state := range map[string]string{"control": "online", "standby": "standby"} {
