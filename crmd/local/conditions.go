@@ -47,11 +47,11 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 const voteWait = time.Second
 
 // mayHaveReturned reports whether a fencing order may be obsolete because its target is rejoining. That is the case
-// if the order is valid only while the target is absent, and the target's controller is back but has not voted in the
-// DC election yet. If this node was paused, it can receive the order and the target's return at the same time.
+// if the target's controller is back but has not voted in the DC election yet. The vote tells whether the target has
+// rebooted. If this node was paused, it can receive the order and the target's return at the same time.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)
-	return run.IfAbsent && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
+	return run.Action != "on" && n != nil && l.Record(n).Is(nodes.Member) && !l.Record(n).Working()
 }
 
 // whyOutOfReach returns a reason if the cluster may not run a fence device on its own initiative, and "" otherwise.

@@ -140,8 +140,9 @@ func (c *Cluster) usedReservation(e fencing.Event) bool {
 }
 
 // MayHaveLostRace reports whether this partition may itself have been cut off from the disks by the node that it has
-// just fenced. That can happen if the quorum rules let two partitions fence each other. It cannot happen if this
+// just tried to fence. That can happen if the quorum rules let two partitions fence each other. It cannot happen if this
 // partition's fencing revoked a disk reservation; see [Cluster.wonRaceAgainst].
 func (c *Cluster) MayHaveLostRace(e fencing.Event) bool {
-	return e.Action != "on" && e.State == fencing.StateSuccess && c.MayHaveRivals() && !c.usedReservation(e)
+	return e.Action != "on" && c.MayHaveRivals() &&
+		(e.State == fencing.StateFailed || e.State == fencing.StateSuccess && !c.usedReservation(e))
 }
