@@ -185,6 +185,17 @@ func (c *Core) onGraceExpired() {
 	c.setGraceTimer()
 }
 
+// remainingQuorum returns the new value of [view.Cluster.LastQuorum] after a change of the quorum view.
+func remainingQuorum(last []messaging.NodeID, q messaging.QuorumView) []messaging.NodeID {
+	var ids []messaging.NodeID
+	for _, n := range q.Nodes {
+		if n.Member && (q.Quorate || slices.Contains(last, n.ID)) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
 // onQuorum handles a new quorum view.
 func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
@@ -198,6 +209,7 @@ func (c *Core) onQuorum(q messaging.QuorumView) {
 	left, entered := c.setRingView(q)
 	v.Quorum, v.HaveQuorum = q, true
 	v.WasQuorate = v.WasQuorate || q.Quorate
+	v.LastQuorum = remainingQuorum(v.LastQuorum, q)
 	if !known && v.Member != (messaging.MemberID{}) {
 		c.node.GroupJoined()
 	}

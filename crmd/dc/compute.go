@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // Timeouts and limits of scheduler runs.
@@ -209,11 +210,20 @@ func (t *transitions) setHoldTimer() {
 // withLostQuorum returns the CIB to pass to the scheduler. It sets no-quorum-panic in a copy of the
 // CIB if this partition has lost quorum and no-quorum-policy requires self-fencing. A partition
 // that is still starting and has never had quorum does not count as having lost it.
+//
+// Idle nodes that have joined since the loss are exempt. Otherwise a DC that cannot fence itself would reboot each node
+// that returns, and quorum would never come back.
 func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	if t.Quorum.Quorate || !t.WasQuorate || !slices.Contains([]string{"fence", "suicide"}, t.Options.Text("no-quorum-policy")) {
 		return root
 	}
 	root = document.Clone(root)
 	document.Set(root, "no-quorum-panic", "1")
+	for _, n := range t.Peers.All() {
+		state := document.ChildWith(document.Section(root, "status"), "node_state", "id", n.UUID())
+		if state != nil && !slices.Contains(t.LastQuorum, n.ID) && !t.Runs(n.UUID()) {
+			document.Set(state, status.JoinedWithoutQuorumAttr, "true")
+		}
+	}
 	return root
 }

@@ -84,6 +84,8 @@ type Cluster struct {
 	HaveQuorum bool
 	WatchesSBD bool // this node watches its slots on SBD disks
 	WasQuorate bool // this node has had quorum since its controller joined the group
+	// LastQuorum lists the nodes that were in this node's last ring with quorum, and have not left since.
+	LastQuorum []messaging.NodeID
 	// QuorumByMerge is when this node last gained quorum because other nodes entered its ring.
 	QuorumByMerge nodes.Mark
 	Peers         *peer.Cache

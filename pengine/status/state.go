@@ -113,6 +113,10 @@ func (c *Cluster) unpackTicket(e *etree.Element) {
 	t.Standby = value.True(t.State["standby"])
 }
 
+// JoinedWithoutQuorumAttr is a node_state attribute that exempts a node from no-quorum-policy=fence. The DC sets it in
+// the scheduler's input for each idle node that has joined since quorum was lost.
+const JoinedWithoutQuorumAttr = "joined_without_quorum"
+
 func (c *Cluster) unpackNodeState(e *etree.Element) {
 	id, ok := document.Lookup(e, "id")
 	if !ok {
@@ -149,7 +153,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	n.Unclean = false
 	n.Seen = true
 	c.determineOnline(e, n)
-	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence {
+	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence && document.Get(e, JoinedWithoutQuorumAttr) != "true" {
 		c.FenceNode(n, "cluster does not have quorum", false)
 	}
 }
