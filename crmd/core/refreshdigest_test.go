@@ -4,6 +4,7 @@
 package core
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -33,6 +34,43 @@ func TestParameterChangeIsAppliedAfterHistoryLoss(t *testing.T) {
 			c.runFor(time.Minute)
 			if c.countLogged(former.name+" stopped db") == 0 {
 				t.Errorf("db still runs with its old parameters on %s", former.name)
+			}
+		})
+	}
+}
+
+// A probe runs with the configured parameters, so it cannot tell which ones the service was started with. Only an
+// unmanaged service may have been restarted by hand.
+func TestRefreshAdoptsNewParametersOnlyIfUnmanaged(t *testing.T) {
+	state := func(value string) string {
+		return `<instance_attributes id="p"><nvpair id="p1" name="state" value="` + value + `"/></instance_attributes>`
+	}
+	for name, tc := range map[string]struct {
+		managed, value string
+		stops          int
+	}{
+		"managed":   {"true", "new", 1},
+		"unchanged": {"true", "old", 0},
+		"unmanaged": {"false", "new", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
+			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndSettle()
+			c.modify("constraints", `<rsc_order id="r0-r1" first="r0" then="r1"/>`)
+			c.startRefresh("r0") // The record of a probe that finds the service must not count as a failure.
+			c.setMeta("r0", "is-managed", tc.managed)
+			c.runFor(5 * time.Second)
+			c.slow["r1 stop"] = 10 * time.Second // This delays the restart of r0 until after the refresh.
+			c.modify("resources", `<primitive id="r0">`+state(tc.value)+`</primitive>`)
+			c.runFor(2 * time.Second)
+			c.startRefresh("r0")
+			c.runFor(time.Minute)
+			c.setMeta("r0", "is-managed", "true")
+			c.runFor(time.Minute)
+			c.startRefresh("r0")
+			c.runFor(time.Minute)
+			if got := c.countLogged("node3 stopped r0"); got != tc.stops {
+				c.fatalf("r0 was stopped %d times, want %d", got, tc.stops)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -52,8 +53,17 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		}
 		if status.KeepsParameters(res.Op.Action) {
 			inheritDigests(e, cmp.Or(r.arrivalAfter(previous), previous, erased.lastRecord()))
+		} else if erased.outdatesProbe(res) && document.ID(e) == r.ID+"_last_0" {
+			inheritDigests(e, cmp.Or(erased.arrivalAfter(erased.lastRecord()), erased.lastRecord()))
 		}
 	}
+}
+
+// outdatesProbe reports whether res is a probe that has found the service, although the service was started with other
+// parameters and nobody may have restarted it since. The receiver is the erased history, or nil.
+func (r *Resource) outdatesProbe(res lrmd.Result) bool {
+	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
+	return r != nil && r.managed && isProbe && res.ShowsActive() && !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
 // lastRecord returns the record RSC_last_0. It returns nil if there is none, or if r is nil.
@@ -105,14 +115,15 @@ func WouldInherit(record, stored *etree.Element) bool {
 	inherits := func(name string) bool { return document.Get(record, name) == "" && document.Get(stored, name) != "" }
 	task := document.Get(record, "operation")
 	setsParams := task == "start" || task == "monitor" || task == "migrate_from"
-	return inherits(status.KnownActive) || setsParams && !IsPending(record) && inherits("op-restart-digest")
+	return inherits(status.KnownActive) || task == "monitor" && inherits(status.StartedPrefix+"operation") ||
+		setsParams && !IsPending(record) && inherits("op-restart-digest")
 }
 
 // inheritDigests copies the parameter digests from the start operation into the record that replaces
 // it. Without the digests, the scheduler would miss a parameter change.
 func inheritDigests(e, previous *etree.Element) {
 	started := status.StartedWith(previous)
-	if slices.Contains([]string{"start", "monitor", "migrate_from"}, document.Get(previous, "operation")) {
+	if started == nil && slices.Contains([]string{"start", "monitor", "migrate_from"}, document.Get(previous, "operation")) {
 		started = previous
 	}
 	for _, name := range status.StartedAttrs {

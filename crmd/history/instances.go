@@ -8,9 +8,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file tracks which resources are active, even after their operation history has been deleted.
@@ -91,6 +94,25 @@ func (n *Node) Forget(id string) {
 		}
 	}
 	delete(n.resources, id)
+}
+
+// SetManaged says whether the cluster is in control of a resource whose history is about to be erased. If it is, the
+// record of the next probe keeps the digests of the start, so that a parameter change still causes a restart or reload.
+// Otherwise an administrator may have restarted the service, and the probe's parameters are assumed to be in use.
+// That also goes for a resource with a failure, which may have been repaired by hand.
+func (n *Node) SetManaged(id string, managed bool) {
+	for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
+		if r != nil {
+			r.managed = managed && !slices.ContainsFunc(slices.Collect(maps.Values(r.Records)), showsFault)
+		}
+	}
+}
+
+// showsFault is like [IsFailure], but ignores a probe that has found a healthy service.
+func showsFault(record *etree.Element) bool {
+	rc := document.Get(record, "rc-code")
+	isProbe := document.Get(record, "operation") == "monitor" && status.HistoryInterval(record) == 0
+	return IsFailure(record) && (!isProbe || rc != "0" && rc != "8")
 }
 
 // Disown deletes the history of a resource and no longer counts the resource as active, although it may keep running.

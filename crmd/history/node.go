@@ -45,6 +45,8 @@ type Resource struct {
 	probed bool
 	// The failed field holds the result of the last one-shot operation if that was a failed change of state.
 	failed *lrmd.Result
+	// The managed field is set if the cluster was in control of the resource when its history was erased.
+	managed bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
 	// overwrittenRecords saves the records that were replaced by pending records, so that they can be restored. It is

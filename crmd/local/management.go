@@ -52,6 +52,23 @@ func (l *Node) withdrawalSettings() (maintenance, fencing bool) {
 	return err == nil && l.isInMaintenance(c, l.uuid, l.name), l.Options.Bool("stonith-enabled")
 }
 
+// noteManaged tells the history which of the given resources the cluster is in control of; see
+// [history.Node.SetManaged].
+func (l *machine) noteManaged(ids []string) {
+	if l.Root == nil {
+		return
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
+	if err != nil {
+		return
+	}
+	maintenance := l.isInMaintenance(c, l.uuid, l.name)
+	for _, id := range ids {
+		conf := findConfigured(c, id)
+		l.history.SetManaged(id, !maintenance && conf != nil && conf.Is(status.Managed))
+	}
+}
+
 // isInMaintenance reports whether the whole cluster or the given node is in maintenance.
 func (l *machine) isInMaintenance(c *status.Cluster, uuid, name string) bool {
 	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)

@@ -109,6 +109,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 	why := ""
 	disowned := slices.DeleteFunc(m.unconfigured(list), m.keepsGuestKnown)
 	m.listActive(disowned...)
+	m.noteManaged(list)
 	if !f.FailuresOnly {
 		m.probeUnmanagedContainers(list)
 	}

@@ -95,12 +95,12 @@ var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith reconstructs the history entry that a promotion or demotion has overwritten. That entry,
-// usually a start, records the parameters that the instance runs with. The argument is the entry of the
-// promotion or demotion. The result is nil if it has no [StartedPrefix] attributes.
+// StartedWith reconstructs the history entry that was replaced by a promotion, a demotion, or the probe after a
+// refresh. That entry, usually a start, records the parameters that the instance runs with. The argument is the
+// later entry. The result is nil if it has no [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
-	if !KeepsParameters(task) || Annotation(op, StartedPrefix+"operation") == "" {
+	if !KeepsParameters(task) && task != "monitor" || Annotation(op, StartedPrefix+"operation") == "" {
 		return nil
 	}
 	start := document.Clone(op)
