@@ -45,6 +45,13 @@ const (
 // clients.
 const OpDeleteAttrs Op = "cib_delete_attrs"
 
+// OpModifyIfCurrent is [OpModify] for a change that was computed from a query without a preceding
+// [OpSync]. It takes effect only if the configuration still has the version [Request.Base], and is
+// known to contain every acknowledged write. Otherwise it is refused with CodeOld, or with CodeUsage by
+// an older release. After a refusal, the client must send OpSync, read again and use OpModify.
+// The operation does not exist in Pacemaker.
+const OpModifyIfCurrent Op = "cib_modify_if_current"
+
 // A Request asks for one operation on the CIB. It is applied by every replica
 // in the same order.
 type Request struct {
@@ -85,6 +92,9 @@ type Request struct {
 	// writes that this node lacks. With HeldOnly, it fails with CodeOld instead of waiting. If the
 	// request's Data is <ring seq="N"/>, the request also fails until the daemon has seen ring N.
 	HeldOnly bool
+	// Base is the version from which an [OpModifyIfCurrent] request was computed. Its NumUpdates is
+	// ignored, so the request must not depend on the status section. Other operations ignore Base.
+	Base *Version
 }
 
 // A Result is the answer to a Request that succeeded. Failures are errors; see

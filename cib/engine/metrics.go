@@ -97,6 +97,7 @@ const opAttribute cib.Op = "attribute"
 var knownOps = map[cib.Op]bool{
 	cib.OpQuery: true, cib.OpCreate: true, cib.OpModify: true, cib.OpReplace: true, cib.OpDelete: true, cib.OpDeleteAll: true,
 	cib.OpErase: true, cib.OpBump: true, cib.OpUpgrade: true, cib.OpApplyPatch: true, cib.OpSync: true, opAttribute: true,
+	cib.OpModifyIfCurrent: true,
 }
 
 func (m *metrics) observeRequest(op cib.Op, err error, took time.Duration) {

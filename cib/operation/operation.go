@@ -81,6 +81,13 @@ func Apply(root *etree.Element, req cib.Request, meta Meta) (Outcome, error) {
 }
 
 func (w *writer) write() (Outcome, error) {
+	if w.req.Op == cib.OpModifyIfCurrent && !w.meta.OlderRelease { // older releases refuse this operation
+		base, now := w.req.Base, VersionOf(w.old)
+		if base == nil || base.AdminEpoch != now.AdminEpoch || base.Epoch != now.Epoch {
+			return Outcome{}, w.refuse(cib.CodeOld, msgOld)
+		}
+		w.req.Op = cib.OpModify
+	}
 	w.startDraft(w.old)
 	if len(w.req.Data) > 0 {
 		read := document.Parse

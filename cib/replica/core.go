@@ -301,7 +301,7 @@ func (c *Core) submit(id uint64, m message) {
 		c.act(&Answer{ID: id, Err: c.excludedError()})
 		return
 	}
-	if err := cmp.Or(c.checkAccess(&m), c.checkReadable(&m)); err != nil {
+	if err := cmp.Or(c.checkCurrent(&m), c.checkAccess(&m), c.checkReadable(&m)); err != nil {
 		c.act(&Answer{ID: id, Err: err})
 		return
 	}

@@ -90,6 +90,8 @@ type sentRequest struct {
 	Groups                          []string `codec:",omitempty"`
 	Client, ID                      string   `codec:",omitempty"`
 	HeldOnly                        bool     `codec:",omitempty"`
+
+	Base *cib.Version `codec:",omitempty"` // older releases ignore it, and refuse the operation that needs it
 }
 
 // A statement describes a member's document. Each member sends one at the start of a synchronization.

@@ -142,6 +142,21 @@ func (c *Core) checkSync(m *message) error {
 	return &cib.Error{Code: cib.CodeOld, Msg: "Other nodes may have a newer configuration, and their cibd is not running"}
 }
 
+// checkCurrent refuses a [cib.OpModifyIfCurrent] request before it is sent, if the group has no established [term] or
+// this replica's disk has failed. The client then waits for a cib_sync request, which changes nothing if it fails.
+// All members check the term again when they apply the request, because the group may have changed by then.
+// A request with an ID is always sent, because it may be the retry of a write that took effect.
+func (c *Core) checkCurrent(m *message) error {
+	if m.Kind != kindWrite || m.Req.Op != cib.OpModifyIfCurrent || m.Req.ID != "" || c.writesInTerm(c.self) && !c.diskFailed {
+		return nil
+	}
+	return notCurrentError()
+}
+
+func notCurrentError() error {
+	return &cib.Error{Code: cib.CodeOld, Msg: "The configuration is not known to be current: synchronize and read it again"}
+}
+
 // askedRing returns the sequence number of the ring that a cib_sync request names, or 0.
 func askedRing(data []byte) uint64 {
 	ring, err := document.Parse(data)

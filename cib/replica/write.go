@@ -44,6 +44,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	if req.Op == cib.OpDeleteAttrs { // older releases refuse this operation, so all members must
 		return cib.Result{}, needsStorage, &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf("Operation %q is not supported", req.Op)}
 	}
+	if req.Op == cib.OpModifyIfCurrent && c.hasTerms() && !c.writesInTerm(from) {
+		return cib.Result{}, needsStorage, notCurrentError()
+	}
 	out, err := c.write(req, *m.Meta)
 	switch {
 	case err != nil:

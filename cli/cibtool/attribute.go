@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
 	"github.com/quorate/quorate/cib/options"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -182,6 +183,9 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 		return operationError("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
+	if done, err := f.updateIfCurrent(ctx, io, store); done {
+		return err
+	}
 	// Bring the local copy of the CIB up to date, because the change depends on it. An update looks up
 	// the ID of its nvpair in that copy, and a deletion by pattern looks up the matching names.
 	if f.scope != "status" && (f.isUpdate() || f.remove && f.pattern != "") {
@@ -375,16 +379,50 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 		return err
 	}
 	for _, p := range places {
-		section, data := p.Update(root, f.update)
-		_, err := store.Do(ctx, cib.Request{
-			Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data), Client: "crm_attribute",
-		})
-		if err := f.updateError(io, p, err); err != nil {
+		_, err := store.Do(ctx, f.updateRequest(root, p))
+		if err := f.reportUpdate(io, root, p, err); err != nil {
 			return err
 		}
-		if text := p.Overridden(root, f.update); text != "" {
-			io.Errorf("crm_attribute: warning: %s\n", text)
-		}
+	}
+	return nil
+}
+
+// updateIfCurrent updates an existing permanent attribute without waiting for [cibsource.Sync], which saves a round
+// through the cluster. It computes the change from the local copy of the CIB, and the cluster refuses the change if that
+// copy was outdated. If done is false, nothing was changed or printed, and the caller must synchronize and read again.
+func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.Store) (done bool, err error) {
+	if !f.isUpdate() || f.remove || f.pattern != "" || f.scope == "status" || f.scope == "tickets" {
+		return false, nil
+	}
+	root, place, ok := f.fetchPartialCIB(ctx, io, store)
+	if !ok || f.checkUnambiguous(dropRuleBasedPairs(attrs.Find(root, place))) != nil {
+		return false, nil
+	}
+	req := f.updateRequest(root, place)
+	req.Op, req.Base = cib.OpModifyIfCurrent, new(operation.VersionOf(root))
+	if _, err = store.Do(ctx, req); cib.OutcomeOf(err) == cib.OutcomeRefused {
+		return false, nil
+	}
+	if err = f.reportUpdate(io, root, place, err); err == nil {
+		f.warn(io, place.Name)
+	}
+	return true, err
+}
+
+// updateRequest returns the write that gives one attribute its new value.
+func (f *attrFlags) updateRequest(root *etree.Element, place attrs.Place) cib.Request {
+	section, data := place.Update(root, f.update)
+	return cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data), Client: "crm_attribute"}
+}
+
+// reportUpdate converts the error of an [attrFlags.updateRequest] write. If the write succeeded, it
+// warns about any other setting that overrides the new value.
+func (f *attrFlags) reportUpdate(io *cli.IO, root *etree.Element, place attrs.Place, err error) error {
+	if err != nil {
+		return f.updateError(io, place, err)
+	}
+	if text := place.Overridden(root, f.update); text != "" {
+		io.Errorf("crm_attribute: warning: %s\n", text)
 	}
 	return nil
 }

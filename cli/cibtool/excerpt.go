@@ -34,8 +34,9 @@ func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (
 
 // fetchPartialCIB fetches only the part of the CIB that holds the attribute. It reports false if
 // the command needs more than that part, or if an error occurs. The caller then reads the whole
-// CIB.
+// CIB. The root element has the version of the last query.
 func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
+	root, section := document.New("cib"), f.scope
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
 		req.Op = cib.OpQuery
 		res, err := store.Do(ctx, req)
@@ -47,9 +48,9 @@ func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.S
 			return false
 		}
 		into.AddChild(e)
+		document.SetVersions(root, res.Version.AdminEpoch, res.Version.Epoch, res.Version.NumUpdates)
 		return true
 	}
-	root, section := document.New("cib"), f.scope
 	if section == "status" {
 		section = "nodes"
 	}

@@ -27,7 +27,7 @@ const MaxUpdates = 512
 
 // FromRequest converts a request to its wire form.
 func FromRequest(r cib.Request) *cibv1.DoRequest {
-	return &cibv1.DoRequest{
+	out := &cibv1.DoRequest{
 		Op:         string(r.Op),
 		Section:    r.Section,
 		Xpath:      r.XPath,
@@ -43,11 +43,15 @@ func FromRequest(r cib.Request) *cibv1.DoRequest {
 		Id:         r.ID,
 		HeldOnly:   r.HeldOnly,
 	}
+	if r.Base != nil {
+		out.Base = FromVersion(*r.Base)
+	}
+	return out
 }
 
 // ToRequest is the inverse of [FromRequest].
 func ToRequest(r *cibv1.DoRequest) cib.Request {
-	return cib.Request{
+	out := cib.Request{
 		Op:         cib.Op(r.GetOp()),
 		Section:    r.GetSection(),
 		XPath:      r.GetXpath(),
@@ -63,6 +67,10 @@ func ToRequest(r *cibv1.DoRequest) cib.Request {
 		ID:         r.GetId(),
 		HeldOnly:   r.GetHeldOnly(),
 	}
+	if base := r.GetBase(); base != nil {
+		out.Base = new(ToVersion(base))
+	}
+	return out
 }
 
 // FromVersion converts a version to its wire form.

@@ -89,7 +89,7 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 type DoRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of cib_query, cib_create, cib_modify, cib_replace, cib_delete, cib_delete_alt,
-	// cib_erase, cib_bump, cib_upgrade, cib_apply_diff and cib_sync.
+	// cib_erase, cib_bump, cib_upgrade, cib_apply_diff, cib_sync and cib_modify_if_current.
 	Op string `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
 	// A section such as resources, constraints or status. Empty means the whole document.
 	Section string `protobuf:"bytes,2,opt,name=section,proto3" json:"section,omitempty"`
@@ -119,7 +119,10 @@ type DoRequest struct {
 	Id string `protobuf:"bytes,13,opt,name=id,proto3" json:"id,omitempty"`
 	// Acknowledges the write once a majority of the replicas have it, without waiting for
 	// this node's disk.
-	HeldOnly      bool `protobuf:"varint,14,opt,name=held_only,json=heldOnly,proto3" json:"held_only,omitempty"`
+	HeldOnly bool `protobuf:"varint,14,opt,name=held_only,json=heldOnly,proto3" json:"held_only,omitempty"`
+	// The version from which a cib_modify_if_current request was computed. The request is
+	// refused if the configuration has changed since, or may be outdated.
+	Base          *Version `protobuf:"bytes,15,opt,name=base,proto3" json:"base,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -250,6 +253,13 @@ func (x *DoRequest) GetHeldOnly() bool {
 		return x.HeldOnly
 	}
 	return false
+}
+
+func (x *DoRequest) GetBase() *Version {
+	if x != nil {
+		return x.Base
+	}
+	return nil
 }
 
 // DoResponse holds the result of a request or the reason why it was refused.
@@ -1372,7 +1382,7 @@ var File_cib_v1_cib_proto protoreflect.FileDescriptor
 
 const file_cib_v1_cib_proto_rawDesc = "" +
 	"\n" +
-	"\x10cib/v1/cib.proto\x12\x06cib.v1\x1a\x1egoogle/protobuf/duration.proto\"\xda\x02\n" +
+	"\x10cib/v1/cib.proto\x12\x06cib.v1\x1a\x1egoogle/protobuf/duration.proto\"\xff\x02\n" +
 	"\tDoRequest\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\tR\x02op\x12\x18\n" +
 	"\asection\x18\x02 \x01(\tR\asection\x12\x14\n" +
@@ -1390,7 +1400,8 @@ const file_cib_v1_cib_proto_rawDesc = "" +
 	"\x04user\x18\v \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\f \x01(\tR\x06client\x12\x0e\n" +
 	"\x02id\x18\r \x01(\tR\x02id\x12\x1b\n" +
-	"\theld_only\x18\x0e \x01(\bR\bheldOnly\"m\n" +
+	"\theld_only\x18\x0e \x01(\bR\bheldOnly\x12#\n" +
+	"\x04base\x18\x0f \x01(\v2\x0f.cib.v1.VersionR\x04base\"m\n" +
 	"\n" +
 	"DoResponse\x12(\n" +
 	"\x06result\x18\x01 \x01(\v2\x0e.cib.v1.ResultH\x00R\x06result\x12+\n" +
@@ -1521,41 +1532,42 @@ var file_cib_v1_cib_proto_goTypes = []any{
 	(*durationpb.Duration)(nil), // 19: google.protobuf.Duration
 }
 var file_cib_v1_cib_proto_depIdxs = []int32{
-	8,  // 0: cib.v1.DoResponse.result:type_name -> cib.v1.Result
-	9,  // 1: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
-	1,  // 2: cib.v1.QueriesRequest.query:type_name -> cib.v1.DoRequest
-	2,  // 3: cib.v1.QueriesResponse.answer:type_name -> cib.v1.DoResponse
-	1,  // 4: cib.v1.WritesRequest.write:type_name -> cib.v1.DoRequest
-	19, // 5: cib.v1.WritesRequest.timeout:type_name -> google.protobuf.Duration
-	2,  // 6: cib.v1.WritesResponse.answer:type_name -> cib.v1.DoResponse
-	7,  // 7: cib.v1.Result.version:type_name -> cib.v1.Version
-	0,  // 8: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
-	7,  // 9: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
-	7,  // 10: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
-	19, // 11: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
-	9,  // 12: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
-	12, // 13: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
-	13, // 14: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
-	18, // 15: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
-	1,  // 16: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
-	3,  // 17: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
-	5,  // 18: cib.v1.Store.Writes:input_type -> cib.v1.WritesRequest
-	10, // 19: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
-	12, // 20: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
-	14, // 21: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
-	16, // 22: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
-	2,  // 23: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
-	4,  // 24: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
-	6,  // 25: cib.v1.Store.Writes:output_type -> cib.v1.WritesResponse
-	11, // 26: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
-	13, // 27: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
-	15, // 28: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
-	17, // 29: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
-	23, // [23:30] is the sub-list for method output_type
-	16, // [16:23] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	7,  // 0: cib.v1.DoRequest.base:type_name -> cib.v1.Version
+	8,  // 1: cib.v1.DoResponse.result:type_name -> cib.v1.Result
+	9,  // 2: cib.v1.DoResponse.refusal:type_name -> cib.v1.Refusal
+	1,  // 3: cib.v1.QueriesRequest.query:type_name -> cib.v1.DoRequest
+	2,  // 4: cib.v1.QueriesResponse.answer:type_name -> cib.v1.DoResponse
+	1,  // 5: cib.v1.WritesRequest.write:type_name -> cib.v1.DoRequest
+	19, // 6: cib.v1.WritesRequest.timeout:type_name -> google.protobuf.Duration
+	2,  // 7: cib.v1.WritesResponse.answer:type_name -> cib.v1.DoResponse
+	7,  // 8: cib.v1.Result.version:type_name -> cib.v1.Version
+	0,  // 9: cib.v1.Refusal.outcome:type_name -> cib.v1.Outcome
+	7,  // 10: cib.v1.WatchRequest.version:type_name -> cib.v1.Version
+	7,  // 11: cib.v1.WatchResponse.version:type_name -> cib.v1.Version
+	19, // 12: cib.v1.SetAttrRequest.dampen:type_name -> google.protobuf.Duration
+	9,  // 13: cib.v1.SetAttrResponse.refusal:type_name -> cib.v1.Refusal
+	12, // 14: cib.v1.SetAttrsRequest.updates:type_name -> cib.v1.SetAttrRequest
+	13, // 15: cib.v1.SetAttrsResponse.answers:type_name -> cib.v1.SetAttrResponse
+	18, // 16: cib.v1.AttrsResponse.attrs:type_name -> cib.v1.Attr
+	1,  // 17: cib.v1.Store.Do:input_type -> cib.v1.DoRequest
+	3,  // 18: cib.v1.Store.Queries:input_type -> cib.v1.QueriesRequest
+	5,  // 19: cib.v1.Store.Writes:input_type -> cib.v1.WritesRequest
+	10, // 20: cib.v1.Store.Watch:input_type -> cib.v1.WatchRequest
+	12, // 21: cib.v1.Store.SetAttr:input_type -> cib.v1.SetAttrRequest
+	14, // 22: cib.v1.Store.SetAttrs:input_type -> cib.v1.SetAttrsRequest
+	16, // 23: cib.v1.Store.Attrs:input_type -> cib.v1.AttrsRequest
+	2,  // 24: cib.v1.Store.Do:output_type -> cib.v1.DoResponse
+	4,  // 25: cib.v1.Store.Queries:output_type -> cib.v1.QueriesResponse
+	6,  // 26: cib.v1.Store.Writes:output_type -> cib.v1.WritesResponse
+	11, // 27: cib.v1.Store.Watch:output_type -> cib.v1.WatchResponse
+	13, // 28: cib.v1.Store.SetAttr:output_type -> cib.v1.SetAttrResponse
+	15, // 29: cib.v1.Store.SetAttrs:output_type -> cib.v1.SetAttrsResponse
+	17, // 30: cib.v1.Store.Attrs:output_type -> cib.v1.AttrsResponse
+	24, // [24:31] is the sub-list for method output_type
+	17, // [17:24] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_cib_v1_cib_proto_init() }
