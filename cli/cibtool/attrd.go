@@ -140,7 +140,7 @@ func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error
 	if err != nil {
 		return nil, attrdFailed(err)
 	}
-	defer func() { _ = store.Close() }()
+	defer closeInBackground(store)
 	inFile := cibsource.File(io) != ""
 	if up.Node == "" && inFile {
 		up.Node = localNode(ctx, io)

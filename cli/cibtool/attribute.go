@@ -182,7 +182,7 @@ func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResul
 	if err != nil {
 		return operationError("crm_attribute", err)
 	}
-	defer func() { _ = store.Close() }()
+	defer closeInBackground(store)
 	if done, err := f.updateIfCurrent(ctx, io, store); done {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cli"
 	"github.com/quorate/quorate/cli/cibsource"
@@ -86,6 +87,12 @@ func withTimeout(ctx context.Context, seconds int) (context.Context, context.Can
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+}
+
+// closeInBackground closes a store without waiting. Shutting down a gRPC connection takes a few percent of a short
+// tool's run time, and the process usually exits first. No write is lost, because each call has already returned.
+func closeInBackground(store cib.Store) {
+	go func() { _ = store.Close() }()
 }
 
 // errorText returns Pacemaker's message for a CIB error.
