@@ -53,11 +53,11 @@ func (a *action) keepsRoleUnattended() bool {
 }
 
 // withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource on a
-// disconnected node. There is one exception: nothing is blocked for a guest node that was disconnected cleanly
-// and has an unmanaged container, because its history is trusted.
+// disconnected node. A clean disconnection is not an exception, because a node is also disconnected cleanly if it
+// crashes or shuts down during maintenance.
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
-		if len(n.Running) == 0 || !s.lacksConnection(n) || s.c.IsLeftDisconnected(n) {
+		if len(n.Running) == 0 || !s.lacksConnection(n) {
 			continue
 		}
 		needs := s.startRequirements()
@@ -71,6 +71,47 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 			}
 		}
 	}
+}
+
+// pinWithheldResources keeps a healthy resource on its node if an earlier scheduling round has withheld its start on
+// another node. The move would otherwise stop the resource and leave it stopped. Clone instances are left out, because
+// their numbers can change between rounds.
+func (s *scheduler) pinWithheldResources() {
+	if len(s.withheld) == 0 {
+		return
+	}
+	for _, top := range s.rscs {
+		if top.Variant >= status.Clone {
+			continue
+		}
+		for _, r := range top.primitives() {
+			if len(r.ActiveOn) == 0 || r.Is(status.Failed) {
+				continue
+			}
+			warning := r.warningOfWithheldMove()
+			if warning == "" {
+				continue
+			}
+			s.warnOfBlock(warning)
+			why := s.cause(CauseHistory, warning, nil)
+			for _, a := range r.allowed.list() {
+				if !r.activeOn(a.node) {
+					a.set(-infinity, why)
+				}
+			}
+		}
+	}
+}
+
+// warningOfWithheldMove returns the reason why the resource's start on another node was withheld, or "" if it was not.
+func (r *rsc) warningOfWithheldMove() string {
+	start := r.key(taskStart)
+	for _, n := range r.s.nodes {
+		if warning, ok := r.s.withheld[placedKey{start, n.Name}]; ok && !r.activeOn(n) {
+			return warning
+		}
+	}
+	return ""
 }
 
 // isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on the disconnected node n. It

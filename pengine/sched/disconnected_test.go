@@ -49,3 +49,42 @@ ran n2 far stop
 	w.checkAbsent(t, "p_st")
 	scheduleBundle(t, "", text).checkAbsent(t, "app_start")
 }
+
+// A guest has lost its connection while its host is in maintenance. The guest may have crashed or been shut down.
+func TestDependentsOfResourceInDisconnectedGuest(t *testing.T) {
+	const (
+		maintenance = "attr.maintenance=true"
+		text        = `node n3
+primitive vm meta.remote-node=g
+primitive p
+primitive app
+primitive other
+order o p app
+location away app g -INFINITY
+location apart other g -INFINITY
+xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="false"><lrm id="g" clean_disconnect="true"><lrm_resources/></lrm></node_state>
+ran n1 vm start
+ran n1 g stop type=remote
+ran g p start
+ran g app monitor rc=7
+ran g other monitor rc=7
+`
+	)
+	t.Run("a stopped dependent waits", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, maintenance, text)
+		w.checkAbsent(t, "app_start")
+		w.checkAbsent(t, "stonith")
+	})
+	t.Run("a running dependent is not stopped for a move", func(t *testing.T) {
+		scheduleOnTwoNodes(t, maintenance, text+"location home app n3 100\nran n2 app start").checkAbsent(t, "app_st")
+	})
+	t.Run("an unrelated resource starts", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, maintenance, text+"location home other n2 100")
+		if _, starts := w["other_start_0@n2"]; !starts {
+			t.Errorf("other does not start in %v", w)
+		}
+	})
+	t.Run("the dependent starts after the maintenance", func(t *testing.T) {
+		scheduleOnTwoNodes(t, "", text+"location home app n2 100").checkOrder(t, "g_start_0@n1", "app_start_0@n2")
+	})
+}

@@ -100,6 +100,7 @@ func runStages(
 		s.unpackConstraints,
 		s.applyNodeCriteria,
 		s.freezePlacement,
+		s.pinWithheldResources,
 		s.internalConstraints,
 		s.banFutureContainers,
 		s.checkHistory,

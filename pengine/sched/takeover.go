@@ -6,10 +6,10 @@ package sched
 import "slices"
 
 // awaitRemotePrerequisites delays a start or promotion if one of its prerequisites appears to run on a
-// remote node that is being reconnected. The action waits for the new connection, because the node's
+// remote or guest node that is being reconnected. The action waits for the new connection, because the node's
 // history may be out of date. The cluster node that hosted the old connection may have stopped or
-// demoted the prerequisite while it was isolated. Reconnecting updates the history, and any change
-// aborts the transition.
+// demoted the prerequisite while it was isolated, or a guest may have crashed during maintenance.
+// Reconnecting updates the history, and any change aborts the transition.
 //
 // Pacemaker does not wait for the remote node to be reconnected. For compatibility, the orderings are omitted for a
 // CIB that comes from Pacemaker.
@@ -39,11 +39,12 @@ func (s *scheduler) awaitRemotePrerequisites() {
 	}
 }
 
-// connectionStartsByResource maps the resources on remote nodes to the planned starts of those nodes' connections.
+// connectionStartsByResource maps the resources on remote nodes and disconnected guest nodes to the planned starts of
+// those nodes' connections.
 func (s *scheduler) connectionStartsByResource() map[*rsc][]*action {
 	connects := map[*rsc][]*action{}
 	for _, n := range s.nodes {
-		if !n.IsRemote() || n.Connection == nil || !n.Online || n.Unclean {
+		if n.Connection == nil || n.IsGuest() && !n.Reconnecting || !n.Online || n.Unclean {
 			continue
 		}
 		start := s.of[n.Connection].latestAction("", taskStart, nil)

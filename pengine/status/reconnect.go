@@ -29,7 +29,15 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	if !n.IsGuest() {
 		return c.lostMigrationTarget(n)
 	}
-	return n.Connection.Is(Managed) && c.runsAfterCleanDisconnect(n)
+	return n.Connection.Is(Managed) && c.runsAfterCleanDisconnect(n) && !n.isOnHostInMaintenance()
+}
+
+// isOnHostInMaintenance reports whether maintenance keeps a guest node's connection from starting. The connection must
+// run on the container's host, unless the guest is a bundle's replica.
+func (n *Node) isOnHostInMaintenance() bool {
+	container := n.Connection.Launcher
+	isAvailable := func(host *Node) bool { return !host.Maintenance }
+	return !container.Is(ReplicaContainer) && !slices.ContainsFunc(container.ActiveOn, isAvailable)
 }
 
 // runsAfterCleanDisconnect reports whether a guest's container and resources are still running, and its
@@ -49,8 +57,9 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 
 // IsLeftDisconnected reports whether a guest node was disconnected cleanly and has to stay
 // disconnected. That happens if its container is healthy but unmanaged, so the cluster can neither
-// reconnect to the guest nor fence it. The guest's resources have not failed, so they are left alone as
-// if the guest were in maintenance.
+// reconnect to the guest nor fence it. The guest's resources are not known to have failed, so they are left alone as
+// if the guest were in maintenance. The guest may have crashed or shut down since, so its history does not prove
+// that they are still running.
 func (c *Cluster) IsLeftDisconnected(n *Node) bool {
 	if !n.IsGuest() || n.Online || n.RemoteFenced || n.RemoteReset {
 		return false
