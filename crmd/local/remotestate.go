@@ -195,9 +195,14 @@ func (l *Node) unprobedOn(r *remote) []string {
 }
 
 // noteFailedConnect clears a guest node's clean-disconnect flag after a failed attempt to
-// reconnect. The guest then counts as lost.
+// reconnect. The guest then counts as lost. The same applies to a guest that is still recorded as
+// connected, because the former holder of its connection was lost.
 func (l *Node) noteFailedConnect(name string) {
-	if document.Get(document.Child(l.NodeState(name), "lrm"), status.CleanDisconnectAttr) == "true" {
+	recorded := l.NodeState(name)
+	clean := document.Get(document.Child(recorded, "lrm"), status.CleanDisconnectAttr)
+	lostHolder := clean == "" && document.Get(recorded, status.ContainerAttr) != "" &&
+		document.Get(recorded, "in_ccm") == "true" && l.HasHistory(name)
+	if clean == "true" || lostHolder {
 		state := view.RemoteState(name)
 		document.Add(state, "lrm", "id", name, status.CleanDisconnectAttr, "false")
 		l.ownWrite(statusUpdate(state), nil)

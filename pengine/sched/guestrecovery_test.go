@@ -155,3 +155,34 @@ func TestAddressOfReplicaIsNotProbedInsideReplica(t *testing.T) {
 		"ran n1 web-ip-192.0.2.1 start provider=heartbeat type=IPaddr2\n" + replicaOn("0", "n1", "n1")
 	scheduleBundle(t, "", text).checkAbsent(t, "web-ip-192.0.2.1_monitor_0@web-0")
 }
+
+// The guest was migrated to n2 by hand. Its former host n1 still held the connection, and has been fenced since.
+func TestGuestIsReconnectedAfterLossOfFormerHost(t *testing.T) {
+	const text = `primitive vm meta.remote-node=g
+primitive p
+primitive app
+order o p app
+location inside p g 100
+location outside app n2 100
+xml status <node_state id="g" uname="g" remote_node="true" in_ccm="true" absent="false"><lrm id="g"><lrm_resources/></lrm></node_state>
+ran n2 vm start
+ran n2 g monitor rc=7 type=remote
+ran g p start
+`
+	w := scheduleOnTwoNodes(t, "offline", text)
+	w.checkAbsent(t, "vm_st")
+	w.checkAbsent(t, "p_st")
+	w.checkOrder(t, "g_start_0@n2", "app_start_0@n2")
+
+	for name, lost := range map[string]string{
+		"the attempt to connect has failed": strings.Replace(text, `<lrm id="g">`, `<lrm id="g" clean_disconnect="false">`, 1),
+		"the connection has failed":         text + "ran n2 g start rc=1 type=remote\n",
+		"the container has failed":          text + "ran n2 vm monitor interval=10s rc=1\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if w := scheduleOnTwoNodes(t, "offline", lost); w["vm_stop_0@n2"] == nil {
+				t.Errorf("the guest is not fenced in %v", w)
+			}
+		})
+	}
+}

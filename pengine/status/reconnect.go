@@ -20,8 +20,8 @@ const CleanDisconnectAttr = "clean_disconnect"
 // canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
 // treating it as lost. The connection must have stopped without a failure, and the guest's
 // container must still be running. This happens during a live migration of the container, and if
-// the guest's remote daemon restarts in maintenance mode. For a remote node, see
-// [Cluster.lostMigrationTarget].
+// the guest's remote daemon restarts in maintenance mode. See also [Cluster.outlivedHolder], and for
+// a remote node, [Cluster.lostMigrationTarget].
 func (c *Cluster) canReconnect(n *Node) bool {
 	if n.RemoteFenced || n.RemoteReset || slices.Contains(c.noReconnect, n.Name) {
 		return false
@@ -29,7 +29,19 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	if !n.IsGuest() {
 		return c.lostMigrationTarget(n)
 	}
-	return n.Connection.Is(Managed) && c.runsAfterCleanDisconnect(n) && !n.isOnHostInMaintenance()
+	return n.Connection.Is(Managed) && (c.runsAfterCleanDisconnect(n) || c.outlivedHolder(n)) && !n.isOnHostInMaintenance()
+}
+
+// outlivedHolder reports whether a guest's container and resources are still running, and its connection has ended
+// without any node recording that. This happens if the guest was migrated by hand, and its former host was fenced
+// while it still held the connection. The result is false once an attempt to connect has failed.
+func (c *Cluster) outlivedHolder(n *Node) bool {
+	if !c.Options.FencingEnabled || n.Connection.Launcher.Is(ReplicaContainer) || !c.runsDisconnected(n) {
+		return false
+	}
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	return document.Get(state, "in_ccm") == "true" && document.Get(state, "absent") == "false" &&
+		document.Get(document.Child(state, "lrm"), CleanDisconnectAttr) == ""
 }
 
 // isOnHostInMaintenance reports whether maintenance keeps a guest node's connection from starting. The connection must
@@ -43,6 +55,16 @@ func (n *Node) isOnHostInMaintenance() bool {
 // runsAfterCleanDisconnect reports whether a guest's container and resources are still running, and its
 // connection has stopped without a failure.
 func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
+	if !c.runsDisconnected(n) {
+		return false
+	}
+	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
+	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr))
+}
+
+// runsDisconnected reports whether a guest's connection is stopped and has not failed, while the history shows that its
+// container and resources are running.
+func (c *Cluster) runsDisconnected(n *Node) bool {
 	conn, container := n.Connection, n.Connection.Launcher
 	if conn.Role != RoleStopped || conn.Is(Failed) {
 		return false
@@ -51,8 +73,7 @@ func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
 	if container.Is(Failed) || len(container.ActiveOn) == 0 || slices.ContainsFunc(container.ActiveOn, isLost) {
 		return false
 	}
-	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
-	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr)) && n.hasActiveHistory(c)
+	return n.hasActiveHistory(c)
 }
 
 // IsLeftDisconnected reports whether a guest node was disconnected cleanly and has to stay
