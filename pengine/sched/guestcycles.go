@@ -77,6 +77,39 @@ func (s *scheduler) stopOutsideGuestFirst(f *action) {
 	}
 }
 
+// warnOfOrdersAroundGuests warns if a resource outside a guest node is ordered after the guest's container and before a
+// resource in the guest. No plan can keep both orders once the guest is unreachable, because only the container's stop
+// can then end the resource inside. See [scheduler.stopOutsideGuestFirst].
+func (s *scheduler) warnOfOrdersAroundGuests() {
+	if !s.c.HaveRemoteNodes || !s.c.IsRunByQuorate() {
+		return
+	}
+	var needs requirements
+	for _, n := range s.nodes {
+		if !n.IsGuest() || n.Connection.InBundle() {
+			continue
+		}
+		if needs == nil {
+			needs = s.requirementsWith(relUnrunnableFirstBlocks) // asymmetrical orders do not apply to stops
+		}
+		container := s.of[n.Connection.Launcher]
+		for _, inside := range n.Running {
+			isBetween := func(p *rsc) bool {
+				isOutside := len(p.ActiveOn) > 0 && !slices.Contains(p.Top(false).Nodes(false), n)
+				return p.Variant == status.Primitive && p != container && !p.Is(status.IsConnection) && isOutside &&
+					slices.Contains(needs.of(p), container)
+			}
+			prerequisites := needs.of(s.of[inside])
+			if i := slices.IndexFunc(prerequisites, isBetween); i >= 0 {
+				between := prerequisites[i].PrintableID()
+				s.c.Warnings = appendNew(s.c.Warnings, between+" is ordered after "+container.ID+" and before "+
+					inside.PrintableID()+", which runs in its guest "+n.Name+"; if the guest has to be fenced, "+between+
+					" stops first; add symmetrical=false to the order after "+container.ID+" to avoid that")
+			}
+		}
+	}
+}
+
 // activates reports whether the action starts, promotes or migrates a resource.
 func (a *action) activates() bool {
 	return a.task == taskStart || a.task == taskPromote || a.task == taskMigrateTo

@@ -18,6 +18,7 @@ func (s *scheduler) internalConstraints() {
 		r.v.internalConstraints()
 	}
 	s.banPrerequisites()
+	s.warnOfOrdersAroundGuests()
 }
 
 // checkHistory compares the operation history with the configuration to detect changed resources.

@@ -61,7 +61,10 @@ type requirements map[orderSide][]orderSide
 // relRequired has the relations that make the first action of an ordering a prerequisite of the second.
 const relRequired = relUnrunnableFirstBlocks | relAsymmetric | relMinRunnable
 
-func (s *scheduler) startRequirements() requirements {
+func (s *scheduler) startRequirements() requirements { return s.requirementsWith(relRequired) }
+
+// requirementsWith returns the requirements that result from the orderings with one of the given relations.
+func (s *scheduler) requirementsWith(rel relation) requirements {
 	side := func(r *rsc, a *action, key string) (orderSide, bool) {
 		if r == nil {
 			return orderSide{pseudo: a}, a != nil && a.minRunnable > 0
@@ -71,7 +74,7 @@ func (s *scheduler) startRequirements() requirements {
 	}
 	needs := requirements{}
 	for _, o := range s.orderings {
-		if o.rel&relRequired == 0 || o.then.hasAncestor(o.first) {
+		if o.rel&rel == 0 || o.then.hasAncestor(o.first) {
 			continue
 		}
 		first, ok1 := side(o.first, o.firstAction, o.firstKey)
