@@ -222,9 +222,11 @@ func (k *invocation) isSettled(st crmd.Status) bool {
 // pendingOps lists the operations that the status section shows as pending.
 func (k *invocation) pendingOps() []string {
 	var out []string
-	for op := range document.All(document.Section(k.root, "status"), "lrm_rsc_op") {
-		if document.Get(op, "op-status") == "-1" {
-			out = append(out, document.Get(op, "operation_key")+" on "+document.Get(op, "on_node"))
+	for history := range document.All(document.Section(k.root, "status"), "lrm_resource") {
+		for op := range document.Children(history, "lrm_rsc_op") {
+			if status.IsRunning(history, op) {
+				out = append(out, document.Get(op, "operation_key")+" on "+document.Get(op, "on_node"))
+			}
 		}
 	}
 	return out

@@ -451,9 +451,18 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	case "migrate_to":
 		h.handlePendingMigrateTo()
 	}
-	if r.PendingAction == "" && !IsProbe(h.task, h.intervalMS) {
+	if r.PendingAction == "" && !IsProbe(h.task, h.intervalMS) && IsRunning(h.xml.Parent(), h.xml) {
 		r.PendingAction, r.PendingNode = h.task, h.n
 	}
+}
+
+// IsRunning reports whether op, an entry of the given lrm_resource element, still awaits its first result. A recurring
+// operation whose first run has failed keeps its pending entry, because the failure is recorded separately.
+func IsRunning(history, op *etree.Element) bool {
+	failure := document.ChildWith(history, "lrm_rsc_op", "id", document.ID(history)+"_last_failure_0")
+	hasFailed := failure != nil && HistoryInterval(op) > 0 &&
+		document.Get(failure, "transition-key") == document.Get(op, "transition-key")
+	return isPendingEntry(op) && !hasFailed
 }
 
 // failedSince reports whether the failure entry f is for the same operation as this history entry,

@@ -52,7 +52,7 @@ const (
 )
 
 // playStrict runs a script on a new cluster, and fails if an agent has seen a violation. A step is a command line,
-// "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", or "await FILE".
+// "idle", "pause", "hook ACTION-RESOURCE SHELL-CODE", "await FILE", or "absent TEXT", which checks the status.
 func playStrict(t *testing.T, config string, steps ...string) {
 	t.Helper()
 	c := newHookedCluster(t, "")
@@ -72,6 +72,10 @@ func playStrict(t *testing.T, config string, steps ...string) {
 		case "hook":
 			action, code, _ := strings.Cut(rest, " ")
 			c.write("hook-"+action, 0o644, code)
+		case "absent":
+			if out := c.run(1, "crm_mon -1"); strings.Contains(out, rest) {
+				t.Errorf("the status contains %q:\n%s", rest, out)
+			}
 		case "await":
 			c.awaitCreation(rest)
 		default:
@@ -141,6 +145,16 @@ func TestMaintenanceCancelsMonitorOfStoppedRole(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			playStrict(t, strictService+"op monitor interval=1s on-fail=fence role="+role+preferNode3, maintenanceOn, "idle",
 				"hook start-svc rm up-$id-node3", "crm_resource -r svc --force-start --force", "pause")
+		})
+	}
+}
+
+// The first run of a monitor fails, and no stop follows that would cancel the monitor.
+func TestClusterSettlesAfterFirstMonitorFailsWithoutRecovery(t *testing.T) {
+	for _, policy := range []string{"block", "ignore"} {
+		t.Run(policy, func(t *testing.T) {
+			playStrict(t, strictService+"on-fail="+policy+" meta target-role=Stopped", "hook start-svc exit 0",
+				"crm resource start svc", "idle", "absent Monitoring")
 		})
 	}
 }
