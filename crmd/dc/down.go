@@ -22,6 +22,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
 	if s.Record(n).AwaitsUnfencing {
 		document.Set(e, nodes.CutOffAttr, "true")
+		s.setArrivals(e, s.arrivalsOn(n))
 	}
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
@@ -90,7 +91,9 @@ func (s *nodeStates) recordCutOffs() {
 // clearCutOff resets a node's cut_off attribute in the CIB after the node has been unfenced.
 func (s *nodeStates) clearCutOff(n *peer.Node) {
 	if n != nil && document.Get(s.NodeState(n.UUID()), nodes.CutOffAttr) == "true" {
-		s.writer.writeStatus("unfencing of "+n.Name, document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "false"))
+		e := document.New("node_state", "id", n.UUID(), nodes.CutOffAttr, "false")
+		s.setArrivals(e, nil)
+		s.writer.writeStatus("unfencing of "+n.Name, e)
 	}
 }
 

@@ -11,6 +11,11 @@ import (
 // Attr is the attribute of an lrm element that holds the node's list of active resources.
 const Attr = "was_active"
 
+// ArrivalsAttr is the attribute of a node_state element that lists the resources that were migrating to the node when
+// it was cut off from its disks. Such a machine keeps running, so a migration can finish there although the node's
+// controller never learns of it. Spaces separate the resource IDs.
+const ArrivalsAttr = "expected_arrivals"
+
 // An Entry describes an active resource. It has enough detail to stop the resource even after the
 // resource has been removed from the configuration.
 type Entry struct {

@@ -88,19 +88,12 @@ func (s *scheduler) isCutOff(n *node) bool {
 // comes first. If the resource may still be active on the node, the probe comes first, because its result
 // decides whether unfencing is safe.
 func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
-	if n.Remote || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) && !r.mayHaveArrivedUnseen(n) {
+	if n.Remote || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) {
 		r.orderAfterUnfencing(n, probe, relOrdered)
 		return
 	}
 	order(probe, r.s.fenceOp(n, "on", true, "", false), relOrdered)
 	r.s.unfence(nil, n, "required by "+r.ID)
-}
-
-// mayHaveArrivedUnseen reports whether a live migration may have brought the resource to a node without that node's
-// knowledge. A machine that is cut off from its disks keeps running, so a migration to it can finish while its
-// controller is down.
-func (r *rsc) mayHaveArrivedUnseen(n *node) bool {
-	return r.Is(status.Migratable) && r.s.isCutOff(n)
 }
 
 // breakUnfencingCycles breaks ordering cycles between a probe and the unfencing of its node, by letting the probe run

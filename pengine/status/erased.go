@@ -5,6 +5,7 @@ package status
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -26,6 +27,16 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 			n.Unprobed = append(n.Unprobed, e.ID)
 		case e.Type != "": // a resource cannot be stopped if its agent is unknown
 			n.removedUnprobed = append(n.removedUnprobed, e)
+		}
+	}
+}
+
+// unpackArrivals marks the resources that may have migrated to a node after it was cut off; see
+// [activelist.ArrivalsAttr]. They are probed before the node is unfenced.
+func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
+	for id := range strings.FieldsSeq(document.Get(state, activelist.ArrivalsAttr)) {
+		if n.Online && !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
+			n.Unprobed = append(n.Unprobed, id)
 		}
 	}
 }

@@ -153,6 +153,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	n.Unclean = false
 	n.Seen = true
 	c.determineOnline(e, n)
+	c.unpackArrivals(n, e)
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence && document.Get(e, JoinedWithoutQuorumAttr) != "true" {
 		c.FenceNode(n, "cluster does not have quorum", false)
 	}

@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A node reboots after it was cut off from its disks. The agent of a VM reports an error if it is probed on a node that
+// cannot read them. The VM, which runs elsewhere, must not be disturbed.
+func TestProbeWithoutDisksDoesNotRestartHealthyVM(t *testing.T) {
+	for name, tc := range map[string]struct {
+		migrates string
+		actions  []string // the actions that fail without disks
+	}{
+		"control":             {"false", []string{"monitor", "stop"}},
+		"probe fails":         {"true", []string{"monitor"}},
+		"probe and stop fail": {"true", []string{"monitor", "stop"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, 3, preferNode(withStorageFencing(fencedConfig()), "node1", "r0")).bootAndSettle()
+			c.setMeta("r0", "allow-migrate", tc.migrates)
+			c.runFor(10 * time.Second)
+			lost := c.nodes[2]
+			c.crash(lost.i)
+			c.runFor(time.Minute)
+			runs, stops := len(c.fenceRuns), c.countLogged("node1 stopped r0")
+			c.onAgent = func(n *simNode, op lrmd.Op) {
+				clear(c.failures)
+				for _, e := range c.fenceRuns[runs:] {
+					if e.Run.Target == lost.name && e.Run.Action == "on" {
+						return
+					}
+				}
+				for _, action := range tc.actions {
+					c.failures["r0 "+action+" node3"] = 1
+				}
+			}
+			c.reboots = true
+			c.boot(lost.i)
+			c.runFor(3 * time.Minute)
+			if got := c.countLogged("node1 stopped r0") - stops; got > 0 || c.fenced[lost.name] > 1 {
+				t.Errorf("the healthy VM was stopped %d times and runs on %v; the node was fenced %d times",
+					got, c.check.where("r0"), c.fenced[lost.name])
+			}
+		})
+	}
+}
