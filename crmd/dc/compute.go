@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fsa"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
@@ -207,6 +208,16 @@ func (t *transitions) setHoldTimer() {
 	}
 }
 
+// runsServices reports whether a node_state element shows a resource that may be active and is not a fence device.
+func runsServices(state *etree.Element) bool {
+	for r := range document.All(state, "lrm_resource") {
+		if history.MayRun(r) && document.Get(r, "class") != "stonith" {
+			return true
+		}
+	}
+	return false
+}
+
 // withLostQuorum returns the CIB to pass to the scheduler. It sets no-quorum-panic in a copy of the
 // CIB if this partition has lost quorum and no-quorum-policy requires self-fencing. A partition
 // that is still starting and has never had quorum does not count as having lost it.
@@ -221,7 +232,7 @@ func (t *transitions) withLostQuorum(root *etree.Element) *etree.Element {
 	document.Set(root, "no-quorum-panic", "1")
 	for _, n := range t.Peers.All() {
 		state := document.ChildWith(document.Section(root, "status"), "node_state", "id", n.UUID())
-		if state != nil && !slices.Contains(t.LastQuorum, n.ID) && !t.Runs(n.UUID()) {
+		if state != nil && !slices.Contains(t.LastQuorum, n.ID) && !runsServices(state) {
 			document.Set(state, status.JoinedWithoutQuorumAttr, "true")
 		}
 	}

@@ -373,7 +373,7 @@ func (s *scheduler) updateRunnable(a *action) {
 		}
 	default:
 		switch s.quorumPolicy(r) {
-		case status.NoQuorumStop:
+		case status.NoQuorumStop, status.NoQuorumFence: // the second applies to a node that is spared from fencing
 			a.clear(runnable)
 			a.setReason("no quorum", true)
 		case status.NoQuorumFreeze:
