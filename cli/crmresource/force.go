@@ -154,6 +154,10 @@ func (k *invocation) probeIfUnmanaged(id string) {
 		if err != nil || !isUnmanagedOn(k.c.FindNode(self.Node)) {
 			return err
 		}
+		if len(k.o.overrides) > 0 {
+			k.io.Errorf("crm_resource: warning: the cluster does not know the parameters from the command line; " +
+				"stop this copy, or configure them, before the cluster manages the resource again\n")
+		}
 		return c.Cleanup(ctx, crmd.CleanupRequest{Resource: status.StripInstance(id), Node: self.Node})
 	})
 	if err != nil {

@@ -59,11 +59,15 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 	}
 }
 
-// outdatesProbe reports whether res is a probe that has found the service, although the service was started with other
-// parameters and nobody may have restarted it since. The receiver is the erased history, or nil.
+// outdatesProbe reports whether res is a probe that has found the service, although the service may have been started with
+// other parameters and nobody may have restarted it since. The receiver is the erased history, or nil.
 func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	isProbe := res.Op.Action == "monitor" && res.Op.Interval == 0
-	return r != nil && r.managed && isProbe && res.ShowsActive() && !maps.Equal(r.Started, InstanceParams(res.Op.Params))
+	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
+		return false
+	}
+	// After an earlier refresh, r.Started has the parameters of that probe, and only the record knows better.
+	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
 // lastRecord returns the record RSC_last_0. It returns nil if there is none, or if r is nil.
