@@ -31,9 +31,9 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
 	maintenance, fencing := l.withdrawalSettings()
 	// If the CIB still shows an active resource here, the other nodes will have to fence this node, even if the
-	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog that the fencing
-	// relies on.
-	needsReset := fencing && l.watchdog.armed > 0 && l.Runs(l.uuid)
+	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog or the SBD watcher
+	// that the fencing relies on.
+	needsReset := fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
 	if !l.mayHoldResources() && !needsReset {
 		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
