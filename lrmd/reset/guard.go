@@ -245,6 +245,7 @@ func (g *Guard) watchDisks(ctx context.Context, v sbd.Variables, waiting func(st
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err
 	}
+	g.vacateIfDetached(ctx, s) // An executor that crashed has not done so, and a pill in an old slot would be ignored.
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	turns, tick := disks.Poll(running, g.Clock, s.Devices, s.Node), g.Clock.NewTimer(sbd.Tick)
 	var wg sync.WaitGroup
