@@ -96,7 +96,7 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// SetManaged says whether the cluster is in control of a resource whose history is about to be erased. If it is, the
+// SetManaged records whether the cluster is in control of a resource whose history is about to be erased. If it is, the
 // record of the next probe keeps the digests of the start, so that a parameter change still causes a restart or reload.
 // Otherwise an administrator may have restarted the service, and the probe's parameters are assumed to be in use.
 // That also goes for a resource with a failure, which may have been repaired by hand.

@@ -47,7 +47,7 @@ func (l *Node) whyTargetEscaped(d delayedRun) string {
 const voteWait = time.Second
 
 // mayHaveReturned reports whether a fencing order may be obsolete because its target is rejoining. That is the case
-// if the target's controller is back but has not voted in the DC election yet. The vote tells whether the target has
+// if the target's controller is back but has not voted in the DC election yet. Only the vote shows whether the target has
 // rebooted. If this node was paused, it can receive the order and the target's return at the same time.
 func (l *Node) mayHaveReturned(run *wire.FenceRun) bool {
 	n := l.Peers.ByName(run.Target)

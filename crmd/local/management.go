@@ -52,7 +52,7 @@ func (l *Node) withdrawalSettings() (maintenance, fencing bool) {
 	return err == nil && l.isInMaintenance(c, l.uuid, l.name), l.Options.Bool("stonith-enabled")
 }
 
-// noteManaged tells the history which of the given resources the cluster is in control of; see
+// noteManaged records in the history which of the given resources the cluster is in control of; see
 // [history.Node.SetManaged].
 func (l *machine) noteManaged(ids []string) {
 	if l.Root == nil {
