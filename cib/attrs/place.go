@@ -252,8 +252,8 @@ func firstFreeID(usual string, taken func(id string) bool) string {
 }
 
 // Update builds a modify request that assigns a value to the nvpair at p. It returns the section
-// and the data for the request. The request must set CanCreate. An existing nvpair is updated in
-// place.
+// and the data for the request. See [Place.NeedsCreate] for its CanCreate flag. An existing nvpair is
+// updated in place.
 func (p Place) Update(root *etree.Element, value string) (section string, data *etree.Element) {
 	set, id := document.New(p.setTag(), "id", p.setID()), p.ID
 	if found, in := p.find(root, p.Set == "" && p.ID == ""); len(found) > 0 {
@@ -303,6 +303,14 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 		return "status", st
 	}
 	return string(p.Scope), set
+}
+
+// NeedsCreate reports whether a request from [Place.Update] must set CanCreate. It must not if it is for a node entry
+// that exists in root, because it would restore that entry after a simultaneous removal of the node. The cluster would
+// then fence the removed node.
+func (p Place) NeedsCreate(root *etree.Element) bool {
+	return p.Scope != ScopeNodes && p.Scope != ScopeUtilization ||
+		document.ChildWith(document.Section(root, "nodes"), "node", "id", p.NodeID) == nil
 }
 
 func (p Place) precedence(root *etree.Element) rule.Precedence {

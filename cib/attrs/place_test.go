@@ -40,3 +40,17 @@ func TestNodeIsOmittedFromDeletionForOlderRelease(t *testing.T) {
 		t.Errorf("got %s of %s", got.Op, got.Data)
 	}
 }
+
+func TestUpdateCannotRestoreARemovedNode(t *testing.T) {
+	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="a"/></nodes></configuration></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, scope := range []Scope{ScopeNodes, ScopeUtilization} {
+		for id, want := range map[string]bool{"1": false, "guest": true} {
+			if got := (Place{Scope: scope, NodeID: id, Name: "x"}).NeedsCreate(root); got != want {
+				t.Errorf("NeedsCreate for node %s in %s = %t, want %t", id, scope, got, want)
+			}
+		}
+	}
+}

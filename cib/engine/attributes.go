@@ -126,6 +126,13 @@ func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID
 	// Send the request even if the attributes already have the requested values. The caller will rely on those
 	// values, and a later merge of partitions could replace them unless an acknowledged write has confirmed them.
 	req.Data = document.Compact(nodes)
+	if entries := nodes.ChildElements(); !up.Delete && len(entries) > 0 && !place.NeedsCreate(root) {
+		// Address the node's entry instead of the section, so that the write fails if the node has been removed.
+		for _, other := range entries[1:] {
+			entries[0].AddChild(document.Child(other, ""))
+		}
+		req.Data, req.CanCreate = document.Compact(entries[0]), false
+	}
 	_, err := e.Do(ctx, req)
 	return err
 }

@@ -412,7 +412,9 @@ func (f *attrFlags) updateIfCurrent(ctx context.Context, io *cli.IO, store cib.S
 // updateRequest returns the write that gives one attribute its new value.
 func (f *attrFlags) updateRequest(root *etree.Element, place attrs.Place) cib.Request {
 	section, data := place.Update(root, f.update)
-	return cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: document.Compact(data), Client: "crm_attribute"}
+	return cib.Request{
+		Op: cib.OpModify, Section: section, CanCreate: place.NeedsCreate(root), Data: document.Compact(data), Client: "crm_attribute",
+	}
 }
 
 // reportUpdate converts the error of an [attrFlags.updateRequest] write. If the write succeeded, it
@@ -479,7 +481,22 @@ func (f *attrFlags) warn(io *cli.IO, name string) {
 	}
 }
 
+// configuredName returns the name under which the CIB has the attribute. That differs from the requested name if a
+// cluster option is set only under a synonym.
+func configuredName(root *etree.Element, place attrs.Place) string {
+	if place.Scope != attrs.ScopeCrmConfig || len(attrs.Find(root, place)) > 0 {
+		return place.Name
+	}
+	for set := range document.Children(document.Section(root, "crm_config"), "cluster_property_set") {
+		if other := options.Synonym(set, place.Name); other != nil {
+			return document.Get(other, "name")
+		}
+	}
+	return place.Name
+}
+
 func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, root *etree.Element, place attrs.Place) error {
+	place.Name = configuredName(root, place)
 	pairs, err := f.match(root, place)
 	if err != nil {
 		return err
