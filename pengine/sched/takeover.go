@@ -3,7 +3,11 @@
 
 package sched
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 // awaitRemotePrerequisites delays a start or promotion if one of its prerequisites appears to run on a
 // remote or guest node that is being reconnected. The action waits for the new connection, because the node's
@@ -44,7 +48,10 @@ func (s *scheduler) awaitRemotePrerequisites() {
 func (s *scheduler) connectionStartsByResource() map[*rsc][]*action {
 	connects := map[*rsc][]*action{}
 	for _, n := range s.nodes {
-		if n.Connection == nil || n.IsGuest() && !n.Reconnecting || !n.Online || n.Unclean {
+		if n.Connection == nil || !n.Online || n.Unclean {
+			continue
+		}
+		if n.IsGuest() && !n.Reconnecting && !n.Connection.Is(status.StartPending) {
 			continue
 		}
 		start := s.of[n.Connection].latestAction("", taskStart, nil)

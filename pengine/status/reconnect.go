@@ -33,10 +33,13 @@ func (c *Cluster) canReconnect(n *Node) bool {
 }
 
 // outlivedHolder reports whether a guest's container and resources are still running, and its connection has ended
-// without any node recording that. This happens if the guest was migrated by hand, and its former host was fenced
+// without any node recording that. This happens if the guest was migrated by hand, and its former host was lost
 // while it still held the connection. The result is false once an attempt to connect has failed.
 func (c *Cluster) outlivedHolder(n *Node) bool {
-	if !c.Options.FencingEnabled || n.Connection.Launcher.Is(ReplicaContainer) || !c.runsDisconnected(n) {
+	if !c.Options.FencingEnabled || n.Connection.Launcher.Is(ReplicaContainer) || !c.runsOnHealthyHost(n) {
+		return false
+	}
+	if slices.ContainsFunc(n.Connection.ActiveOn, func(holder *Node) bool { return holder.Online || !holder.Unclean }) {
 		return false
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
@@ -55,18 +58,18 @@ func (n *Node) isOnHostInMaintenance() bool {
 // runsAfterCleanDisconnect reports whether a guest's container and resources are still running, and its
 // connection has stopped without a failure.
 func (c *Cluster) runsAfterCleanDisconnect(n *Node) bool {
-	if !c.runsDisconnected(n) {
+	if n.Connection.Role != RoleStopped || !c.runsOnHealthyHost(n) {
 		return false
 	}
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	return value.True(document.Get(document.Child(state, "lrm"), CleanDisconnectAttr))
 }
 
-// runsDisconnected reports whether a guest's connection is stopped and has not failed, while the history shows that its
-// container and resources are running.
-func (c *Cluster) runsDisconnected(n *Node) bool {
+// runsOnHealthyHost reports whether the history shows that a guest's container and resources are running, and neither
+// the container nor the connection has failed.
+func (c *Cluster) runsOnHealthyHost(n *Node) bool {
 	conn, container := n.Connection, n.Connection.Launcher
-	if conn.Role != RoleStopped || conn.Is(Failed) {
+	if conn.Is(Failed) {
 		return false
 	}
 	isLost := func(host *Node) bool { return !host.Online || host.Unclean }

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+)
+
+// An orderedRemote is a cluster in which a service runs on a remote or guest node, and r2 is ordered after that service
+// on another node.
+type orderedRemote struct {
+	*cluster
+	node         *simNode
+	service      string
+	host, spare  *simNode
+	startedAlone bool // r2 has started while the service ran nowhere
+}
+
+func newOrderedRemote(t *testing.T, node string) *orderedRemote {
+	t.Helper()
+	s := &orderedRemote{cluster: withEditedRemotes(t, `<nvpair id="vm-n"`, vmMigrates), service: "r1"}
+	carrier := "vm"
+	if node == "far" {
+		s.service, carrier = "r0", "far"
+	}
+	s.node = s.remote(node)
+	s.host = s.nodes[s.holderOf(s.node)]
+	s.spare = s.nodes[(s.host.i+1)%3]
+	s.modify("constraints", `<rsc_location id="l2" rsc="r2" node="`+s.nodes[(s.host.i+2)%3].name+`" score="INFINITY"/>
+<rsc_location id="stay" rsc="`+carrier+`" node="`+s.host.name+`" score="5"/>
+<rsc_order id="ord" first="`+s.service+`" then="r2"/>`)
+	s.runFor(5 * time.Second)
+	s.watchDependent(true)
+	return s
+}
+
+func (s *orderedRemote) watchDependent(wasRunning bool) {
+	runs := s.runningOn("r2") != ""
+	s.startedAlone = s.startedAlone || runs && !wasRunning && s.runningOn(s.service) == ""
+	s.after(20*time.Millisecond, func() { s.watchDependent(runs) })
+}
+
+func (s *orderedRemote) setOwnMeta(rsc, name string, value any) {
+	s.modify("resources", fmt.Sprintf(`<primitive id="%s"><meta_attributes id="%[1]s-x">
+<nvpair id="%[1]s-x-%[2]s" name="%[2]s" value="%v"/></meta_attributes></primitive>`, rsc, name, value))
+}
+
+// setMaintenance begins or ends the maintenance of the cluster or of the host.
+func (s *orderedRemote) setMaintenance(scope string, on bool) {
+	if scope == "cluster" {
+		s.setClusterOption("maintenance-mode", fmt.Sprint(on))
+		return
+	}
+	s.modify("nodes", fmt.Sprintf(`<node id="%d" uname="%s"><instance_attributes id="up-%[1]d">
+<nvpair id="up-%[1]d-1" name="maintenance" value="%[3]t"/></instance_attributes></node>`, s.host.i+1, s.host.name, on))
+}
+
+// A remote or guest node loses its service and its network during maintenance, and is disconnected. While the cluster
+// tries to connect again, an unrelated change causes a new plan. The service's dependent must still wait.
+func TestDependentWaitsForPendingReconnection(t *testing.T) {
+	for _, tc := range [][2]string{{"inner", "cluster"}, {"inner", "host"}, {"far", "cluster"}, {"far", "host"}} {
+		t.Run(tc[0]+" "+tc[1], func(t *testing.T) {
+			withControl(t, "new plan", func(t *testing.T, changes bool) {
+				s := newOrderedRemote(t, tc[0])
+				s.setOwnMeta("r2", "target-role", "Stopped")
+				s.runFor(5 * time.Second)
+				s.setMaintenance(tc[1], true)
+				s.runFor(3 * time.Second)
+				s.cutRemote(s.node, time.Hour)
+				s.node.lrm.end(s.service)
+				s.runFor(50 * time.Second)
+				s.setOwnMeta("r2", "target-role", "Started")
+				s.setMaintenance(tc[1], false)
+				s.runFor(5 * time.Second)
+				if changes {
+					s.setOwnMeta("fence", "unrelated", 1)
+				}
+				s.runFor(3 * time.Minute)
+				if s.startedAlone || !s.allRunning() {
+					s.fatalf("r2 started without %s: %t; everything runs: %t", s.service, s.startedAlone, s.allRunning())
+				}
+			})
+		})
+	}
+}
+
+// A guest is migrated by hand in maintenance mode, and its former host dies. The guest must outlast the maintenance.
+func TestGuestOutlivesHolderThatAwaitsFencing(t *testing.T) {
+	withControl(t, "the former host dies", func(t *testing.T, dies bool) {
+		s := newOrderedRemote(t, "inner")
+		s.setMaintenance("cluster", true)
+		s.runFor(3 * time.Second)
+		delete(s.host.lrm.active, "vm")
+		s.node.far.host, s.spare.lrm.active["vm"] = s.spare, true
+		s.cleanUp(crmd.CleanupRequest{Resource: "vm"})
+		s.modify("constraints", `<rsc_location id="stay" node="`+s.spare.name+`" score="500"/>`)
+		s.runFor(10 * time.Second)
+		if dies {
+			s.crash(s.host.i)
+		}
+		s.runFor(10 * time.Second)
+		s.setMaintenance("cluster", false)
+		s.runFor(time.Minute)
+		if s.node.gen > 0 {
+			s.fatalf("the healthy guest was switched off")
+		}
+	})
+}
+
+// A guest crashes while its container is in maintenance, and the administrator cleans up the failures.
+func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
+	withControl(t, "cleanup", func(t *testing.T, cleans bool) {
+		s := newOrderedRemote(t, "inner")
+		s.setOwnMeta("vm", "maintenance", true)
+		s.runFor(3 * time.Second)
+		s.crashRemote(s.node)
+		s.runFor(50 * time.Second)
+		if cleans {
+			s.cleanUp(crmd.CleanupRequest{FailuresOnly: true})
+		}
+		s.runFor(50 * time.Second)
+		s.setOwnMeta("vm", "maintenance", false)
+		s.runFor(3 * time.Minute)
+		if s.startedAlone {
+			s.fatalf("r2 started while r1 ran nowhere")
+		}
+	})
+}
