@@ -34,6 +34,7 @@ func (s *nodeStates) arrivalsOn(n *peer.Node) []string {
 			ids = append(ids, o.Resource)
 		}
 	}
+	ids = append(ids, s.MigrationsTo(n.UUID())...)
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }

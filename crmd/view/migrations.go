@@ -45,28 +45,32 @@ func (c *Cluster) ForgetMigrationOrders() {
 	})
 }
 
-// IsMigrationTarget reports whether a live migration may have brought a resource to a node, or may still do so. It
+// IsMigrationTarget reports whether [Cluster.MigrationsTo] lists any resource.
+func (c *Cluster) IsMigrationTarget(uuid string) bool { return len(c.MigrationsTo(uuid)) > 0 }
+
+// MigrationsTo returns the resources that a live migration may have brought to a node, or may still bring. It
 // reads the other nodes' histories, because the target has no record of the migration until migrate_from begins. It
-// returns false for a node without a history, such as a fenced one.
-func (c *Cluster) IsMigrationTarget(uuid string) bool {
+// returns nothing for a node without a history, such as a fenced one.
+func (c *Cluster) MigrationsTo(uuid string) []string {
 	if !c.HasHistory(uuid) {
-		return false
+		return nil
 	}
+	var ids []string
 	name := document.Get(c.NodeState(uuid), "uname")
 	for source := range document.Children(document.Section(c.Root, "status"), "node_state") {
-		if slices.ContainsFunc(strings.Fields(document.Get(source, status.UnprobedMigrationsAttr)), func(pair string) bool {
-			return strings.HasSuffix(pair, "="+name)
-		}) {
-			return true
+		for pair := range strings.FieldsSeq(document.Get(source, status.UnprobedMigrationsAttr)) {
+			if id, ok := strings.CutSuffix(pair, "="+name); ok {
+				ids = append(ids, id)
+			}
 		}
 		for rsc := range document.Children(document.At(source, "lrm", "lrm_resources"), "lrm_resource") {
 			record := document.ChildWith(rsc, "lrm_rsc_op", "operation", "migrate_to")
 			if record != nil && strings.EqualFold(document.Get(record, "migrate_target"), name) && c.isUnsettled(rsc, record, uuid) {
-				return true
+				ids = append(ids, document.ID(rsc))
 			}
 		}
 	}
-	return false
+	return ids
 }
 
 // isUnsettled reports whether a migration may be unfinished. That is the case if migrate_to is still the resource's

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"fmt"
+	"testing"
+)
+
+// The controller of a migration's target dies before it has listed the VM, and the VM arrives. The target is cut off from
+// its disks, the VM is recovered elsewhere, and the target's stack is restarted. The target must not get its disks back
+// under the old copy, even if a second fault has made the DC drop the migration's order before the fencing.
+func TestArrivalIsRememberedUntilTheTargetIsCutOff(t *testing.T) {
+	for name, second := range map[string]struct{ before, after string }{
+		"control":                      {},
+		"the first fencing fails":      {before: "break-device how=fails for=8s\n"},
+		"the source loses power":       {after: "power-off node=node1 after=2200ms\n"},
+		"the source's controller dies": {after: "kill node=node1 daemon=crmd for=20s after=2200ms\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for timing := range 10 { // The timing decides whether the target sees the order before its controller dies.
+				s, err := Parse(fmt.Sprintf(`cluster nodes=5 timing=%d
+device kind=fabric
+resource name=vm kind=vm prefer=node1 migrate_to=2s
+write
+%smove resource=vm to=node3 via=node1 after=1s
+kill node=node3 daemon=crmd for=120s on=migrate_to
+%sshutdown node=node3 for=60s after=100s`, timing, second.before, second.after))
+				if err != nil {
+					t.Fatal(err)
+				}
+				if failure := Run(s, nil); failure != nil {
+					t.Errorf("timing %d: %v", timing, failure)
+				}
+			}
+		})
+	}
+}
