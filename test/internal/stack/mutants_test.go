@@ -164,7 +164,7 @@ var mutants = map[string][]edit{
 		{"crmd/local/conditions.go", "whyTargetEscaped(d delayedRun) string {", "$0\nif MUTANT { return \"\" }"},
 	},
 	"paused-dc-receives-its-fencing-request-after-a-merge": {
-		{"crmd/local/conditions.go", "return run.IfAbsent && n != nil", "$0 && !MUTANT"},
+		{"crmd/local/conditions.go", "return run.Action != \"on\" && n != nil", "$0 && !MUTANT"},
 	},
 	"split-ends-during-the-delay-of-storage-fencing": {
 		{"crmd/dc/join.go", "if u != nil", "$0 && !MUTANT"},
