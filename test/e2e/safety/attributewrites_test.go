@@ -44,6 +44,7 @@ func removeNodeDuringUpdate(t *testing.T, removal string, simultaneous bool) {
 		case simultaneous:
 			var both sync.WaitGroup
 			both.Go(update)
+			// The delay waits for nothing. It shifts the removal across the update's run, so that some round hits the race.
 			both.Go(func() { time.Sleep(time.Duration(round%20) * 2 * time.Millisecond); remove() })
 			both.Wait()
 		case round%2 == 0:
@@ -81,7 +82,7 @@ func TestDeletedOptionReturnsToDefaultUnderEitherName(t *testing.T) {
 }
 
 // Every node increments a permanent attribute while a cibd is killed. All nodes then lose power. No acknowledged
-// increment may be lost, and none may be applied twice.
+// increment may be lost, and the count must not exceed the number of attempts.
 func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 	c := newCluster(t, 3, "token: 3000")
 	c.start(1, 2, 3)
@@ -98,6 +99,7 @@ func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 				if _, err := c.try(n, "crm_attribute --node node1 --name count --update value++"); err == nil {
 					acknowledged.Add(1)
 				} else {
+					// Back off while cibd is down. Each failed attempt loosens the upper bound of the count.
 					time.Sleep(200 * time.Millisecond)
 				}
 			}
@@ -117,9 +119,8 @@ func TestIncrementsSurviveCrashAndPowerLoss(t *testing.T) {
 	c.awaitOnline(2, 3)
 	got, err := strconv.ParseInt(strings.TrimSpace(c.run(2, "crm_attribute --node node1 --name count --query --quiet")), 10, 64)
 	c.check(err)
-	t.Logf("count %d, acknowledged %d, tried %d", got, acknowledged.Load(), tried.Load())
 	if got < acknowledged.Load() || got > tried.Load() {
-		t.Fail()
+		t.Errorf("count = %d, want from %d (acknowledged) to %d (tried)", got, acknowledged.Load(), tried.Load())
 	}
 }
 
