@@ -89,8 +89,8 @@ func runChecksum(op *etree.Element) string {
 	return strconv.FormatUint(uint64(sum), 16)
 }
 
-// StartedAttrs lists the attributes that a promotion or demotion copies from the start's history
-// entry. The copies have names that begin with [StartedPrefix].
+// StartedAttrs lists the attributes that a promotion, a demotion or the probe after a refresh copies from the start's
+// history entry. The copies have names that begin with [StartedPrefix].
 var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
