@@ -200,6 +200,11 @@ func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
 			t.Error("the monitor did not resume")
 		}
 	}
+	// A monitor that outlived the test would wait forever to open the FIFO.
+	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	_ = n.cmd.Wait()
 }
 
 func died(fd, ms int) bool {
