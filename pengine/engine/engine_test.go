@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -159,6 +160,30 @@ func TestFencingReasonIsReportedAsWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "Cluster node node2 will be fenced: peer is no longer part of the cluster"
+	if !slices.Equal(reply.Warnings, []string{want}) {
+		t.Errorf("warnings are %q, want %q", reply.Warnings, want)
+	}
+}
+
+func TestGuestFencingReasonIsReportedAsWarning(t *testing.T) {
+	const (
+		history = `<lrm_resource id="%[1]s" class="ocf" provider="pacemaker" type="%[2]s">
+<lrm_rsc_op id="%[1]s_last_0" operation="%[3]s" call-id="2" rc-code="%[4]d" op-status="0" interval="0" transition-key="1:1:0:x"/></lrm_resource>`
+		cib = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1"><configuration>
+<crm_config/><nodes><node id="1" uname="node1"/></nodes><resources><primitive id="fence" class="stonith" type="fence_sim"/>
+<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/><primitive id="vm" class="ocf" provider="pacemaker" type="Dummy">
+<meta_attributes id="m"><nvpair id="r" name="remote-node" value="guest"/></meta_attributes></primitive></resources><constraints/></configuration>
+<status><node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>%s%s</lrm_resources></lrm></node_state>
+<node_state id="guest" uname="guest" remote_node="true" in_ccm="true"><lrm id="guest"><lrm_resources>%s</lrm_resources></lrm></node_state></status></cib>`
+	)
+	input := fmt.Sprintf(cib, fmt.Sprintf(history, "vm", "Dummy", "start", 0), fmt.Sprintf(history, "guest", "remote", "start", 0),
+		fmt.Sprintf(history, "web", "Dummy", "stop", 1))
+	e, _ := start(t, "")
+	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(input)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "Guest node guest will be fenced by stopping vm: web failed there"
 	if !slices.Contains(reply.Warnings, want) {
 		t.Errorf("warnings are %q, want %q", reply.Warnings, want)
 	}

@@ -51,6 +51,8 @@ func (s *scheduler) result() *Result {
 			c.Verb = "Fence (" + a.meta.get("stonith_action") + ")"
 			if op := a.meta.get("stonith_action"); a.is(inGraph) && !a.is(pseudo) && op != "on" {
 				r.Fence = append(r.Fence, a.node.Name)
+			} else if op != "on" && a.node.ResetReason != "" {
+				r.guestFencings = append(r.guestFencings, a.node)
 			}
 		default:
 			continue
@@ -68,13 +70,17 @@ func (s *scheduler) result() *Result {
 	return r
 }
 
-// FencingCauses returns a log message for each node that the graph fences, stating the reason.
+// FencingCauses returns a log message for each node that the graph fences, stating the reason. A guest node is
+// omitted if its container resource has failed, because that failure is logged already.
 func (r *Result) FencingCauses() []string {
 	var list []string
 	for _, c := range r.Changes {
 		if slices.Contains(r.Fence, c.Node) && strings.HasPrefix(c.Verb, "Fence") {
 			list = append(list, "Cluster node "+c.Node+" will be fenced: "+cmp.Or(c.Reason, "no reason given"))
 		}
+	}
+	for _, guest := range r.guestFencings {
+		list = append(list, "Guest node "+guest.Name+" will be fenced by stopping "+guest.Connection.Launcher.ID+": "+guest.ResetReason)
 	}
 	return list
 }

@@ -45,8 +45,9 @@ type Result struct {
 	RecheckBy        time.Time
 	Errors, Warnings []string
 	// Blocks is the subset of the warnings that report blocked actions.
-	Blocks []string
-	s      *scheduler
+	Blocks        []string
+	guestFencings []*node // the guest nodes that are fenced although their containers have not failed
+	s             *scheduler
 }
 
 // Schedule computes the transition that brings the cluster to its configured state.

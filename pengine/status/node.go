@@ -34,6 +34,9 @@ type Node struct {
 	IsDC                      bool
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
+	// ResetReason says why a guest node must be fenced. It is empty if the cause is a failure of the
+	// guest's container resource.
+	ResetReason string
 	// RemoteAbsent is set if the remote node was fenced or has shut down. The node gets no
 	// resources until it is connected again. Pacemaker has no such flag. In Pacemaker, a resource
 	// that prefers the absent node stays stopped until every cluster node has tried to connect to
@@ -220,7 +223,7 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	case n.IsGuest():
 		l := n.Connection.Launcher
 		if !l.Is(Failed) && l.Is(Managed) {
-			n.RemoteReset = true
+			n.RemoteReset, n.ResetReason = true, reason
 			l.Set(Failed | StopIfFailed)
 		}
 	case n.Remote && n.Connection != nil && n.Connection.Is(RemovedLaunched):
