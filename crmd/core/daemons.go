@@ -245,7 +245,7 @@ func (c *Core) requestOwnFencing(names string) {
 
 // reportDaemons logs any change in the list of unusable daemons, and asks the DC to write the list
 // to the status section. The DC does the write because this node's CIB daemon may be unusable. If a
-// member runs an older release that lacks this request, the node writes the list itself.
+// member runs an older release, the DC may not understand the request, so the node also writes the list itself.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -257,15 +257,16 @@ func (c *Core) reportDaemons(names string) {
 	}
 	due := names != "" || d.reported != "" || c.daemonsInStatus() != "" && c.node.Joined()
 	d.reported = names
-	switch {
-	case !due || v.Member == (messaging.MemberID{}):
-	case v.Speakers.Version() >= wire.OutageSince:
-		report := &wire.Outage{Daemons: names}
-		if c.hasCIBOutage() {
-			report.Held = c.node.HeldResources()
-		}
-		v.Send(&wire.Message{Outage: report})
-	case names != c.daemonsInStatus() && !slices.Contains(strings.Fields(names), string(step.CIBDaemon)):
+	if !due || v.Member == (messaging.MemberID{}) {
+		return
+	}
+	report := &wire.Outage{Daemons: names}
+	if c.hasCIBOutage() {
+		report.Held = c.node.HeldResources()
+	}
+	v.SendSince(wire.OutageSince, &wire.Message{Outage: report})
+	canWrite := !slices.Contains(strings.Fields(names), string(step.CIBDaemon))
+	if v.Speakers.Version() < wire.OutageSince && canWrite && names != c.daemonsInStatus() {
 		v.Emit(step.Attr{Token: v.NextToken(), Up: cib.AttrUpdate{
 			Node: v.Cfg.Name, Name: crmd.AttrUnusableDaemons, Value: names, Delete: names == "",
 		}})

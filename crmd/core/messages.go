@@ -163,7 +163,7 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 		c.dc.OnAnnounce(from, m.Announce)
 	case m.Outage != nil:
 		c.dc.OnOutage(n, m.Outage)
-		if c.view.Record(n).VitalOutage && !c.hasCIBOutage() && c.view.Speakers.Version() >= wire.OutageSince {
+		if c.view.Record(n).VitalOutage && !c.hasCIBOutage() {
 			c.node.ReportManagement(n, m.Outage.Held)
 		}
 	case m.Ack != nil:

@@ -29,7 +29,7 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
 			m.Managed = append(m.Managed, r.ID)
 		}
 	}
-	l.Send(&wire.Message{Management: m})
+	l.SendSince(wire.OutageSince, &wire.Message{Management: m})
 }
 
 // OnManagement records the DC's report of which of this node's resources are managed. A node that has begun to stop its

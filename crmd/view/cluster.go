@@ -192,6 +192,13 @@ func (c *Cluster) Send(m *wire.Message) {
 	c.Emit(step.Send{Msg: m})
 }
 
+// SendSince sends a message to the controllers that support the given protocol version, even if other members do not.
+// Those members log that they have dropped the message.
+func (c *Cluster) SendSince(version int, m *wire.Message) {
+	m.V = max(c.Speakers.Version(), version)
+	c.Emit(step.Send{Msg: m})
+}
+
 // SendHeldAnswers sends the answers of the fence devices that finished while this controller was outside the group.
 func (c *Cluster) SendHeldAnswers() {
 	held := c.heldAnswers

@@ -19,7 +19,8 @@
 //
 // Give a new message type or field the tag since:"N", where N is Newest. If the last release already supports Newest,
 // increment Newest first. While any member supports only versions below N, Encode omits such a field and refuses such a
-// message with [ErrLater], so the sender needs a fallback.
+// message with [ErrLater], so the sender needs a fallback. If the other members can act on a message without the older
+// ones, the sender may set V to N instead. The older members then drop it. [Outage] and [Management] are sent that way.
 //
 // Vote, NewRound, Force, Offer, Announce, JoinRequest and JoinAck are exchanged before a version is agreed. They
 // always have version 1, regardless of V, so that every release can read them. Their fields are never removed, and
