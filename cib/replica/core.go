@@ -78,11 +78,8 @@ type membership struct {
 	// presentVoters lists the group's nodes that are voters. A node becomes a voter by storing the document
 	// during a [term] that a majority established (see record.Voter).
 	presentVoters []messaging.NodeID
-	// The wasCurrent flag is set if this process has had all acknowledged writes at some time, and is not known to have
-	// missed the proposal of a major term since. See [Core.hasEveryMajorityWrite].
-	wasCurrent bool
-	auth       quorumState
-	reports    map[messaging.MemberID]*ringReport // each member's latest report in this group
+	auth          quorumState
+	reports       map[messaging.MemberID]*ringReport // each member's latest report in this group
 	// The hadQuorum flag is set if this member's writes have quorum. While the quorum state is unknown, the flag
 	// keeps its last value.
 	hadQuorum  bool

@@ -93,7 +93,7 @@ func (c *Core) adoptRecord(ch choice) {
 	if !c.hasTerms() {
 		// This group uses an older protocol without election terms. Drop the stored term,
 		// because it would soon be out of date.
-		c.record, c.wasCurrent = record{Revoked: c.record.Revoked}, false
+		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
 	merged := c.sync.states.mergedRecord(c.sync.voters, ch)
@@ -106,7 +106,6 @@ func (c *Core) adoptRecord(ch choice) {
 		c.failWaiting() // the merge discards this replica's revocation counts, so a waiting revocation is lost
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
-	c.wasCurrent = c.wasCurrent && c.record.ID == merged.ID && c.record.Promised.Major == merged.Promised.Major
 	// Take the lostQuorum flag from the member that supplies the status section. The flag describes that
 	// section, which may be outdated if the member had lost quorum.
 	c.lostQuorum = c.sync.states[ch.status].LostQuorum || c.ring != nil && !c.ring.Quorate

@@ -317,17 +317,12 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 			merged.Promised = other.Promised
 		}
 		if other.Term.compare(merged.Term) > 0 {
-			merged.Term, merged.Voters, merged.Newcomers = other.Term, other.Voters, other.Newcomers
+			merged.Term, merged.Voters = other.Term, other.Voters
 		}
 	}
 	merged.Denied = nil
 	for _, m := range members {
-		other := s[m].Record
-		if other.ID != merged.ID {
-			continue
-		}
-		merged.Newcomers = slices.DeleteFunc(slices.Clone(merged.Newcomers), other.hasSeen)
-		if !merged.supersedesDenials(&other) {
+		if other := s[m].Record; other.ID == merged.ID && !merged.supersedesDenials(&other) {
 			merged.Denied = merged.Denied.union(other.Denied)
 		}
 	}

@@ -85,8 +85,6 @@ type record struct {
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Newcomers lists the Voters that have been absent from every major term since they were configured.
-	Newcomers []messaging.NodeID `codec:"nc,omitempty" json:"newcomers,omitempty"`
 	// Voter is set if this replica has stored the document during a [term] that a majority established.
 	// Voter and Granted are the only fields that may differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`

@@ -28,7 +28,7 @@ type ringReport struct {
 	Nodes   []messaging.NodeID `codec:"n"`           // all configured nodes; see [unnamedNode]
 	Members []messaging.NodeID `codec:"m"`           // the nodes that are in the ring
 	Seed    string             `codec:"s"`           // used to derive an identity for a document that has none
-	Current bool               `codec:"c,omitempty"` // the sender knows that it has all acknowledged writes; see [freshness]
+	Current bool               `codec:"c,omitempty"` // the sender's hadAllWrites flag; see [freshness]
 
 	NeedsDevice bool `codec:"d,omitempty"` // the ring, or a majority of the replicas, has quorum only with a device's vote
 	Interrupted bool `codec:"i,omitempty"` // the sender's status section may have missed a revocation; see [continuity]
@@ -64,8 +64,7 @@ func (c *Core) onQuorumView(view messaging.QuorumView) {
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.ring.Seq >= c.ringID.Seq {
 		report := *c.ring
-		report.Current = c.fresh.hadAllWrites || c.standingIn(&report) == standingQuorum && c.hasEveryMajorityWrite()
-		report.Interrupted = c.continuity == interrupted
+		report.Current, report.Interrupted = c.fresh.hadAllWrites, c.continuity == interrupted
 		report.NeedsDevice = report.NeedsDevice || c.replicasNeedDevice()
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: &report})
 	}
@@ -84,7 +83,7 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 	// If the sender has all acknowledged writes, so does this member, because they have synchronized their
 	// documents. A report from an earlier ring proves nothing, because the group may be about to end.
 	if c.ring != nil && c.ring.Quorate && report.Seq == c.ring.Seq && (c.speaksForCluster() || report.Current) {
-		c.fresh.hadAllWrites, c.wasCurrent = true, true
+		c.fresh.hadAllWrites = true
 	}
 	if now := c.standingOf(c.self); now != own {
 		c.hadQuorum = now > standingNone || now == standingUnknown && c.hadQuorum
@@ -96,8 +95,8 @@ func (c *Core) onRingReport(from messaging.MemberID, report *ringReport) {
 // speaksForCluster reports whether the group's quorum is enough to treat its document as current.
 //
 // It is not enough if the group is a majority only because of emptied or new disks, and a node is absent. That node may
-// have the only copy of an acknowledged write. (A member may know better; see [Core.hasEveryMajorityWrite].) A smaller group has
-// quorum only if the administrator has accepted that risk, for example with two_node.
+// have the only copy of an acknowledged write. A smaller group has quorum only if the administrator has accepted that
+// risk, for example with two_node.
 func (c *Core) speaksForCluster() bool {
 	present, configured := countIn(nodesOf(c.members), c.auth.nodes), len(c.auth.nodes)
 	lacksVoters := c.auth.standing == standingQuorum && 2*present > configured && present < configured

@@ -141,9 +141,8 @@ func (c *Core) establishTerm() {
 	c.fresh.upToDate, c.sectionHadTerm = true, true
 	c.record.Term = c.auth.term
 	if c.auth.standing == standingMajority {
-		c.presentVoters = nodesOf(c.members)
-		c.record.Newcomers = c.record.nextNewcomers(c.auth.nodes, c.presentVoters)
 		c.record.Voters, c.record.Voter = c.auth.nodes, true
+		c.presentVoters = nodesOf(c.members)
 	} else {
 		c.auth.minor = c.auth.term
 	}

@@ -37,7 +37,8 @@
 // These lines describe the cluster:
 //
 //	cluster   nodes token fencing=device|watchdog|none fence-time boot-time start-spread
-//	          compute-time latency small=NODE unplugged=MACHINE timing=SEED, and the cluster
+//	          compute-time latency small=NODE unplugged=MACHINE timing=SEED,
+//	          auto-tie-breaker=yes, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
 //	device    kind=switch|strips|fabric|reservation level time delay, and paths=2 for a fabric
 //	remote    reconnect (the remote node is called "far")

@@ -96,6 +96,9 @@ func (b *bus) view() messaging.QuorumView {
 		}
 	}
 	v.Quorum, v.Quorate = v.ExpectedVotes/2+1, b.quorate()
+	if b.w.cfg.line.has("auto-tie-breaker") {
+		v.Flags = []string{"AutoTieBreaker"}
+	}
 	if b.w.cfg.twoNode() {
 		v.Quorum, v.WaitForAll, v.Flags = 1, !b.sawAll, []string{"2Node", "WaitForAll"}
 	}
@@ -109,7 +112,14 @@ func (b *bus) quorate() bool {
 	if b.w.cfg.twoNode() {
 		return b.sawAll
 	}
-	return b.w.isMajority(len(b.ring.members))
+	return b.w.isMajority(len(b.ring.members)) || b.winsTie()
+}
+
+// winsTie reports whether auto_tie_breaker gives quorum to the ring, which must have half of the nodes and the first one.
+func (b *bus) winsTie() bool {
+	configured := slices.DeleteFunc(slices.Clone(b.w.nodes), func(m *machine) bool { return !m.configured })
+	return b.w.cfg.line.has("auto-tie-breaker") && 2*len(b.ring.members) == len(configured) &&
+		slices.ContainsFunc(b.ring.members, func(o *bus) bool { return o.m == configured[0] })
 }
 
 // updateRings stalls, resumes and replaces rings after a change of processes or connectivity.
