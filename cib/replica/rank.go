@@ -149,7 +149,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// under a different node list.
 	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
-		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
+		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
 	// In a two-node cluster, prefer a document that was written while the other node ran no replica ("weak" writes;
 	// see [stamp]). This is safe even if the other document has more writes in the same term, because those extra
@@ -167,6 +167,16 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			x.Record.Term.compare(y.Record.Term),
 			s.compareByVersion(a, b),
 		)
+	})
+}
+
+// wroteWithoutMajority reports whether member m's last write may have been acknowledged by too few replicas to reach
+// the other members, which have had a later major term.
+func (s statements) wroteWithoutMajority(m messaging.MemberID, others []messaging.MemberID) bool {
+	own := s[m].Record
+	return own.Written.withoutMajority() && !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
+		other := s[o].Record
+		return other.outlived(&own)
 	})
 }
 
@@ -317,7 +327,7 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 			merged.Promised = other.Promised
 		}
 		if other.Term.compare(merged.Term) > 0 {
-			merged.Term, merged.Voters = other.Term, other.Voters
+			merged.Term, merged.Voters, merged.Wide = other.Term, other.Voters, other.Wide
 		}
 	}
 	merged.Denied = nil

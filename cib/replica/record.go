@@ -82,6 +82,9 @@ type record struct {
 	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
 	// stamp.Weak).
 	Repeated term `codec:"rp" json:"repeated,omitzero"`
+	// Wide is the latest minor [term] whose group was a majority of Voters, although some members had new or emptied
+	// disks. A major term that follows it has all of its acknowledged writes.
+	Wide term `codec:"wd" json:"wide,omitzero"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
@@ -181,6 +184,13 @@ func (r *record) inherited(present cib.Version) cib.Version {
 // continue in another partition.
 func (r *record) supersedes(other *record) bool {
 	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
+}
+
+// outlived reports whether r's document has all acknowledged writes of the minor [term] in which the other document was
+// last written. The caller must know that r has had a later major term.
+func (r *record) outlived(other *record) bool {
+	return r.Wide.Minor > 0 && r.Wide == other.Wide && other.Written.Term == r.Wide && other.Written.Weak == 0 &&
+		sameCluster(other.Voters, r.Voters)
 }
 
 // lastWriteTerm returns the [term] of the latest write with quorum, even if that write changed nothing.

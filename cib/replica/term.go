@@ -145,6 +145,9 @@ func (c *Core) establishTerm() {
 		c.presentVoters = nodesOf(c.members)
 	} else {
 		c.auth.minor = c.auth.term
+		if sameCluster(c.record.Voters, c.auth.nodes) && 2*countIn(nodesOf(c.members), c.auth.nodes) > len(c.auth.nodes) {
+			c.record.Wide = c.auth.term
+		}
 	}
 	c.persist()
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
