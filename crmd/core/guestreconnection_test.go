@@ -19,6 +19,7 @@ type orderedRemote struct {
 	service      string
 	host, spare  *simNode
 	startedAlone bool // r2 has started while the service ran nowhere
+	endedFirst   bool // the service has ended while r2 was running
 }
 
 func newOrderedRemote(t *testing.T, node string) *orderedRemote {
@@ -36,6 +37,7 @@ func newOrderedRemote(t *testing.T, node string) *orderedRemote {
 <rsc_order id="ord" first="`+s.service+`" then="r2"/>`)
 	s.runFor(5 * time.Second)
 	s.watchDependent(true)
+	s.watchService(true)
 	return s
 }
 
@@ -43,6 +45,12 @@ func (s *orderedRemote) watchDependent(wasRunning bool) {
 	runs := s.runningOn("r2") != ""
 	s.startedAlone = s.startedAlone || runs && !wasRunning && s.runningOn(s.service) == ""
 	s.after(20*time.Millisecond, func() { s.watchDependent(runs) })
+}
+
+func (s *orderedRemote) watchService(wasRunning bool) {
+	runs := s.runningOn(s.service) != ""
+	s.endedFirst = s.endedFirst || wasRunning && !runs && s.runningOn("r2") != ""
+	s.after(20*time.Millisecond, func() { s.watchService(runs) })
 }
 
 func (s *orderedRemote) setOwnMeta(rsc, name string, value any) {
@@ -130,4 +138,63 @@ func TestDependentWaitsAfterCleanupOfCrashedGuest(t *testing.T) {
 			s.fatalf("r2 started while r1 ran nowhere")
 		}
 	})
+}
+
+// banContainer forces the guest to restart on another host. It also slows down the stop of r2, so that a missing
+// ordering shows.
+func (s *orderedRemote) banContainer() {
+	s.slow["r2 stop"] = 2 * time.Second
+	s.setOwnMeta("vm", "allow-migrate", false)
+	s.modify("constraints", `<rsc_location id="ban" rsc="vm" node="`+s.host.name+`" score="-INFINITY"/>`)
+}
+
+// A healthy guest was disconnected by a network outage during maintenance, and has to move when the maintenance ends.
+// Its service must outlast a dependent on another node.
+func TestGuestStopsInOrderAfterOutageInMaintenance(t *testing.T) {
+	withControl(t, "outage", func(t *testing.T, outage bool) {
+		s := newOrderedRemote(t, "inner")
+		s.setMaintenance("cluster", true)
+		s.runFor(3 * time.Second)
+		if outage {
+			s.cutRemote(s.node, 45*time.Second)
+		}
+		s.runFor(time.Minute)
+		s.banContainer()
+		s.setMaintenance("cluster", false)
+		s.runFor(time.Minute)
+		if s.endedFirst || s.startedAlone || !s.allRunning() {
+			s.fatalf("r1 ended under r2: %t; r2 started alone: %t; everything runs: %t", s.endedFirst, s.startedAlone, s.allRunning())
+		}
+	})
+}
+
+// A guest is disconnected during maintenance and has to move afterwards. Whatever else happens, everything must be
+// recovered, and a service that was still running must outlast its dependent.
+func TestDisconnectedGuestMovesAfterFurtherEvents(t *testing.T) {
+	for name, event := range map[string]func(*orderedRemote){
+		"the history is erased": func(s *orderedRemote) { s.cleanUp(crmd.CleanupRequest{}) },
+		"fencing is disabled":   func(s *orderedRemote) { s.setClusterOption("stonith-enabled", "false") },
+		"the guest is silent":   func(s *orderedRemote) { s.cutRemote(s.node, 70*time.Second) },
+		"the guest dies":        func(s *orderedRemote) { s.crashRemote(s.node) },
+		"the host dies":         func(s *orderedRemote) { s.crash(s.host.i) },
+	} {
+		for _, scope := range []string{"cluster", "host"} {
+			t.Run(name+"/"+scope, func(t *testing.T) {
+				s := newOrderedRemote(t, "inner")
+				s.setMaintenance(scope, true)
+				s.runFor(3 * time.Second)
+				s.cutRemote(s.node, 45*time.Second)
+				s.runFor(time.Minute)
+				event(s)
+				s.runFor(time.Minute)
+				s.endedFirst = false // a crash ends the service, whatever the cluster does
+				s.banContainer()
+				s.setMaintenance(scope, false)
+				s.runFor(3 * time.Minute)
+				if s.endedFirst || !s.allRunning() {
+					s.fatalf("r1 ended under r2: %t; everything runs: %t", s.endedFirst, s.allRunning())
+				}
+			})
+		}
+	}
 }

@@ -124,6 +124,7 @@ func runStages(
 		s.probeBeforePromoting,
 		s.probeBeforeShutdown,
 		s.awaitRelatedProbes,
+		s.stopDependentsBeforeContainers,
 		s.awaitHiddenDependents,
 		s.awaitRemotePrerequisites,
 		s.probeBeforeStoppingDependents,

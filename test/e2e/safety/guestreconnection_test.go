@@ -43,6 +43,21 @@ func TestDependentWaitsAfterCleanupOfHungGuest(t *testing.T) {
 	})
 }
 
+// A network outage disconnects a healthy guest during maintenance, and its host is put in standby. When the
+// maintenance ends, the guest's service must outlast a dependent on another node.
+func TestGuestStopsAfterDependentsAfterOutageInMaintenance(t *testing.T) {
+	const (
+		guest = serviceInGuest + "primitive app ocf:test:traced\nlocation near app inf: node2\norder needs Mandatory: svc app" +
+			"|sh echo 3 >slow.stop.app; sed -i 's/^stop)$/stop) if has up.svc.$r@$m \\&\\& has up.app.*; " +
+			"then note VIOLATION: svc ends before app; fi/' ocf/test/traced" + stepsMaintenance
+		leave = "|crm node standby node3" + stepsResume
+	)
+	runNestedCases(t, map[string]string{
+		"control": guest + leave,
+		"outage":  guest + "|drop ip daddr 127.0.0.15|sleep 42|heal|sleep 5" + leave,
+	})
+}
+
 // A remote node dies during maintenance and is disconnected. While the cluster tries to connect again, an unrelated
 // change causes a new plan. A dependent of the node's service must still wait.
 func TestDependentWaitsWhileLostRemoteNodeIsBeingConnected(t *testing.T) {
