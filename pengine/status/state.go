@@ -233,7 +233,7 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 		c.FenceNode(n, "peer has not been seen by the cluster", false)
 		return false
 	}
-	if n.Shutdown {
+	if n.Shutdown && (!n.isFencingRequested() || !c.IsRunByQuorate()) { // Pacemaker ignores terminate during a shutdown.
 		return n.Controller > 0
 	}
 	if n.Member < 0 {
