@@ -37,8 +37,8 @@ type Request struct {
 	// withdrawn when quorum returns.
 	IfNoQuorum bool
 	// Epoch is the value of [Log.Epoch] when the caller checked that the request was safe. Zero means the value at
-	// the start of the operation. If the epoch changes, another partition may have fenced the target, so an automatic
-	// unfencing starts no more devices.
+	// the start of the operation. If the epoch changes, another partition may have fenced the target, so an
+	// unfencing starts no more devices. Only a client may still switch the power on.
 	Epoch int
 
 	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. Once a request is
@@ -179,8 +179,15 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
+// unknownEpoch differs from every [Log.Epoch]. It marks a client's unfencing that a former DC began, so that no further
+// unfencing device runs. The target may have been fenced since the client decided that it was safe.
+const unknownEpoch = -1
+
 func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	c.begun++
+	if req.Action == "on" && !req.isFromCluster() && len(c.log.attemptsOf(req.ID)) > 0 {
+		req.Epoch = unknownEpoch
+	}
 	req.Epoch = cmp.Or(req.Epoch, c.log.epoch)
 	o := newOp(c.begun, req, levels, m.runners)
 	o.began, o.bootIDSetAt = m.now, m.now

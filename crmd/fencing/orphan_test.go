@@ -138,3 +138,21 @@ func TestQuorumLossCancelsClientStorageFencingOfAbsentNode(t *testing.T) {
 		}
 	}
 }
+
+// A new DC must not run another unfencing device for a client, because another partition may have fenced the target.
+// It may still switch the power on.
+func TestInheritedManualUnfencingRunsNoUnfencingDevice(t *testing.T) {
+	req := Request{ID: "op", Target: "n3", Action: "on", Client: "stonith_admin", Origin: "n3", Timeout: time.Minute}
+	for _, unfences := range []bool{false, true} {
+		log, levels := NewLog(), parseLevels("a")
+		levels[0][0].Unfences = unfences
+		log.Record(0, eventOf(req, StatePending))
+		log.Began(0, Attempt{ID: "run", Op: "op", Node: "n2", Device: "a", Action: "on", Timeout: time.Minute})
+		log.Lost("n2")
+		adopt := log.Coordinator(ids("next")).Adopt
+		out := adopt(0, wall, func(string, string) [][]Device { return levels }, time.Minute, []Runner{{Name: "n3"}})
+		if ran := len(out.Runs) > 0; ran == unfences {
+			t.Errorf("unfencing device %t: got %+v", unfences, out)
+		}
+	}
+}

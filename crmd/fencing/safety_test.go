@@ -45,7 +45,7 @@ func TestFencingCancelsPendingUnfencing(t *testing.T) {
 	}
 }
 
-func TestOnlyAutomaticUnfencingNeedsQuorum(t *testing.T) {
+func TestOnlyAutomaticUnfencingAlwaysNeedsQuorum(t *testing.T) {
 	log := NewLog()
 	log.Record(0, Event{ID: "own", Action: "on", Client: Controller + ".1", State: StatePending})
 	log.Record(0, Event{ID: "manual", Action: "on", Client: "stonith_admin", State: StatePending})

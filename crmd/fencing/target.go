@@ -170,7 +170,7 @@ func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 // the step may run.
 func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	l := o.levels[0]
-	unfences := o.req.Action == "on" && o.req.isFromCluster()
+	unfences := o.req.Action == "on" && (o.req.isFromCluster() || l.currentStep().device.Unfences)
 	switch {
 	case o.superseded, unfences && c.target(m, o.req.Target).Planned:
 		return supersededWhy(o.req.Target)

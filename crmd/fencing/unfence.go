@@ -151,3 +151,9 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 	}
 	return device.Unfences
 }
+
+// Reconnects reports whether an operation is a pending unfencing, and the device restores access to storage or the
+// network.
+func (l *Log) Reconnects(op string, device Device) bool {
+	return device.Unfences && slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.ID == op && e.Action == "on" })
+}

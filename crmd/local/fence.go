@@ -187,10 +187,17 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// With former parameters, the device could switch off the wrong machine and report success. Versions cannot
 		// show which CIB is outdated, because writes without quorum raise them too.
 		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check their CIB daemons"
-	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
+	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
 		return "another partition may have fenced " + run.Target
 	}
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
+}
+
+// unfencingNeedsQuorum reports whether an "on" action may run only if no other partition can have fenced its target.
+// A client may always switch on the power, or reconnect a node that runs no resources.
+func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
+	target := l.Peers.ByName(run.Target)
+	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && target != nil && l.Runs(target.UUID())
 }
 
 // whyMissedChange returns a reason to distrust a fencing if the devices or levels have changed since the DC ordered it,
