@@ -23,6 +23,7 @@ type Request struct {
 	// CIB is the XML text of the CIB, including the status section and the have-quorum and dc-uuid
 	// attributes. The caller must not modify it afterward.
 	CIB []byte
+	// Now is the time at which rules are evaluated. It must be set, or no node counts as a member.
 	Now time.Time
 	// Reference identifies the request in log messages.
 	Reference string

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/clock"
@@ -155,7 +156,7 @@ func TestFencingReasonIsReportedAsWarning(t *testing.T) {
 <node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/>
 <node_state id="2" uname="node2" in_ccm="false" crmd="offline" join="down" expected="member"/></status></cib>`
 	e, _ := start(t, "")
-	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(cib)})
+	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(cib), Now: time.Unix(1e9, 0)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +180,7 @@ func TestGuestFencingReasonIsReportedAsWarning(t *testing.T) {
 	input := fmt.Sprintf(cib, fmt.Sprintf(history, "vm", "Dummy", "start", 0), fmt.Sprintf(history, "guest", "remote", "start", 0),
 		fmt.Sprintf(history, "web", "Dummy", "stop", 1))
 	e, _ := start(t, "")
-	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(input)})
+	reply, err := e.Compute(t.Context(), pengine.Request{CIB: []byte(input), Now: time.Unix(1e9, 0)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -192,7 +192,7 @@ func (c *Cluster) memberSince(e *etree.Element) int64 {
 	}
 	if b, ok := value.Bool(v); ok {
 		if b {
-			return max(c.Now.Unix(), 1) // a member stays one if the time is unset or before 1970
+			return c.Now.Unix()
 		}
 		return 0
 	}
