@@ -211,7 +211,10 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r.annotate(res, records, n.unconfirmed[op.Resource])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
-	n.instances.Observe(res)
+	// A probe that finds the service does not show that its parameters are in effect, and the stop must undo the start.
+	if i := n.instances.For(op); i.Agent != op.Agent || i.Failed || !n.unconfirmed[op.Resource].outdatesProbe(res) {
+		n.instances.Observe(res)
+	}
 	n.copyInstance(r)
 	if res.Status != lrmd.StatusPending && res.ShowsActive() {
 		delete(n.arriving, op.Resource)

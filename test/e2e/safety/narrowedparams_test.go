@@ -1,0 +1,60 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// listAgent manages each item of its parameter "items", as exportfs does with its clients. The file ITEM-NODE exists
+// while an item is active. Every action is truthful about the items that it is given.
+const listAgent = `#!/bin/sh
+cd @DIR@
+node=${QUORATE_ROOT##*/}
+echo "$1 $node $OCF_RESKEY_items" >>list.log
+[ "$1" != meta-data ] || echo '<resource-agent name="list"><version>1.1</version><parameters/><actions/></resource-agent>'
+for item in $(echo "$OCF_RESKEY_items" | tr , ' '); do
+	case $1 in
+	start) touch "$item-$node" ;;
+	stop) rm -f "$item-$node" ;;
+	monitor) [ -e "$item-$node" ] || exit 7 ;;
+	esac
+done
+`
+
+// A managed resource is probed between a change of its parameters and the restart that the change causes. The probe
+// finds it with the new parameters. The stop must still undo everything that the start has done.
+func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
+	for _, disturbance := range []string{"nothing", "refresh"} {
+		t.Run(disturbance, func(t *testing.T) {
+			c := newHookedCluster(t, "")
+			c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
+			c.loadConfig(1, "primitive shares ocf:test:list params items=a,b op monitor interval=2s\n"+hookedService+
+				"\nlocation home shares 100: node3\nlocation apart svc 100: node2\norder first Mandatory: shares svc")
+			c.awaitService(2)
+			c.awaitIdle(1)
+			c.write("hook-stop-node2", 0o644, awaitResume)
+			c.run(1, "crm_resource -r shares -p items -v a")
+			c.awaitCreation("ran-stop-node2")
+			if disturbance == "refresh" {
+				c.run(1, "crm_resource --refresh -r shares")
+			}
+			c.pause(3 * time.Second)
+			c.write("resume", 0o644, "")
+			c.pause(2 * time.Second)
+			c.awaitIdle(1)
+			c.loadConfig(1, "location home shares 100: node1")
+			c.awaitCreation("a-node1")
+			c.run(1, "crm_resource -r shares -p items -v a,b")
+			c.awaitCreation("b-node1")
+			c.awaitIdle(1)
+			if c.hasFile("b-node3") {
+				t.Errorf("the item b is active on node1 and node3:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
+			}
+		})
+	}
+}
+
