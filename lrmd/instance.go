@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/outcome"
 )
@@ -145,6 +146,15 @@ func showsStopped(res Result) bool {
 
 // IsReload reports whether the operation applies new parameters to a running resource.
 func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
+
+// LongestRun returns how long to allow for the result of a one-shot operation that is not queued. A stop or demotion gets
+// its timeout twice, because the executor repeats it after its own restart, or after it has killed leftover processes.
+func (op Op) LongestRun() time.Duration {
+	if op.Action == "stop" || op.Action == "demote" {
+		return op.StartDelay + 2*op.Timeout
+	}
+	return op.StartDelay + op.Timeout
+}
 
 // ShowsState reports whether the operation's result can take the place of a probe. The result of a
 // reload cannot, because it does not show whether the resource is promoted.

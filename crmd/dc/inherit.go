@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -147,16 +149,21 @@ func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 			others = append(others, o)
 		}
 	}
-	since, longest := f.began, f.timeout()
+	since, longest := f.began, f.longestSilence()
 	for _, o := range others {
 		since = min(since, o.began)
-		longest = max(longest, o.timeout())
+		longest = max(longest, o.longestSilence())
 	}
 	for _, record := range pendingRecords(t.NodeState(f.action.OnNodeUUID)) {
 		longest = max(longest, history.LongestTimeout(record))
 	}
 	since = max(since, t.progress[f.action.OnNode])
 	return t.Now.Mono < since+longest+queueSlack
+}
+
+// longestSilence returns how long the executor may work on the action without reporting a result.
+func (f *runningAction) longestSilence() time.Duration {
+	return lrmd.Op{Action: f.action.Operation, Timeout: f.timeout()}.LongestRun()
 }
 
 // noteSubmission restarts the timeouts of a node's actions when the node writes a pending record for one of them. The

@@ -272,14 +272,14 @@ func (l *machine) listActive(except ...string) {
 	l.ownWrite(cib.Request{Op: cib.OpModify, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(lrm)}, nil)
 }
 
-// longestTimeout returns the longest timeout, including any start delay, among op and the one-shot operations that op
+// longestTimeout returns the longest run (see [lrmd.Op.LongestRun]) among op and the one-shot operations that op
 // may be queued behind.
 func (l *machine) longestTimeout(op lrmd.Op) time.Duration {
-	longest := op.StartDelay + op.Timeout
+	longest := op.LongestRun()
 	for _, ops := range []map[string]lrmd.Op{l.accepted, l.unfinishedOps} {
 		for _, other := range ops { // any order: only the maximum matters
 			if other.Interval == 0 {
-				longest = max(longest, other.StartDelay+other.Timeout)
+				longest = max(longest, other.LongestRun())
 			}
 		}
 	}

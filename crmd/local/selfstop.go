@@ -286,9 +286,9 @@ func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 // resultDeadline returns when the result of an operation that is submitted now is overdue. It allows
 // for the worst case, in which the executor runs all its other operations first.
 func (l *machine) resultDeadline(op lrmd.Op) time.Duration {
-	wait := op.StartDelay + op.Timeout + time.Second
+	wait := op.LongestRun() + time.Second
 	for _, other := range l.unfinishedOps {
-		wait += other.StartDelay + other.Timeout
+		wait += other.LongestRun()
 	}
 	for _, other := range l.accepted {
 		// Add notifications separately, because they are not tracked as unfinished operations.

@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// Every run of the stop succeeds within its timeout, and cluster-delay has its default value.
+func TestLongStopSurvivesExecutorCrash(t *testing.T) {
+	for _, fault := range []string{"control", "crash"} {
+		t.Run(fault, func(t *testing.T) {
+			// Node3 starts last, so that it is not the DC. A new DC would not record the timeout of an inherited stop.
+			c := newCluster(t, 3, "token: 5000")
+			c.write("ocf/test/hooked", 0o755,
+				strings.NewReplacer("@DIR@", c.dir, "stop)", "stop) touch stopping; sleep 82;").Replace(hookedAgent))
+			c.start(1, 2)
+			c.awaitOnline(1, 2)
+			c.pause(3 * time.Second)
+			c.startWithSeparateDaemon(3, "lrmd")
+			c.awaitOnline(1, 2, 3)
+			c.loadConfig(1, fenceDevice+hookedService+"op stop timeout=90s"+preferNode3)
+			c.awaitService(3)
+			c.awaitIdle(1)
+			t.Log(c.run(1, "crmadmin -D"))
+			c.loadConfig(1, "location home svc 100: node1")
+			c.awaitCreation("stopping")
+			if disturb := handoverFaults[fault]; disturb != nil {
+				disturb(c)
+			}
+			lab.Until(t, 3*limit, "the service moves or its node is fenced", func() error {
+				if c.fencings() > 0 {
+					return nil
+				}
+				return c.runsOn(1)()
+			})
+			if c.fencings() > 0 {
+				t.Errorf("node3 was fenced after %d stops", strings.Count(c.read("actions.log"), "stop node3"))
+			}
+		})
+	}
+}
+
+// The first stop removes the PID file and fails, so a second stop finds nothing to do. The whole network goes down and
+// comes back while the first stop runs.
+func TestLossOfQuorumDoesNotHideFailedStop(t *testing.T) {
+	for _, policy := range []string{"fence", "block"} {
+		for _, fault := range []string{"control", "outage"} {
+			t.Run(policy+" "+fault, func(t *testing.T) {
+				c := newHookedCluster(t, hookedService+"op stop timeout=90s on-fail="+policy+preferNode3)
+				c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 2s")
+				c.awaitIdle(1)
+				c.write("hook-stop-node3", 0o644, "rm active-node3; "+awaitResume+"; exit 1")
+				c.loadConfig(1, "location home svc 100: node1")
+				c.awaitCreation("ran-stop-node3")
+				if fault == "outage" {
+					c.dropPackets("ip protocol udp")
+					c.awaitOutput(3, "crm_mon -1", "WITHOUT quorum")
+					c.pause(3 * time.Second)
+					c.heal()
+					c.awaitOnline(1, 2, 3)
+					c.pause(5 * time.Second)
+				}
+				c.write("resume", 0o644, "")
+				c.pause(10 * time.Second)
+				t.Logf("fencings: %d, stops: %d", c.fencings(), strings.Count(c.read("actions.log"), "stop node3"))
+				if nodes := c.activeNodes(); len(nodes) > 0 && c.fencings() == 0 {
+					t.Errorf("the service runs on %v, but node3 was not fenced:\n%s", nodes, c.run(1, "crm_mon -1f"))
+				}
+			})
+		}
+	}
+}
+
+// The refresh comes while the stop is still running, so it must not erase the stop's later failure.
+func TestRefreshDoesNotHideLaterFailureOfInheritedStop(t *testing.T) {
+	for _, fault := range []string{"control", "crash"} {
+		t.Run(fault, func(t *testing.T) {
+			c := newHookedCluster(t, hookedService+"op stop timeout=90s start-delay=6s"+preferNode3)
+			c.write("hook-stop-node3", 0o644, "rm active-node3; "+awaitResume+"; exit 1")
+			c.loadConfig(1, "location home svc 100: node1")
+			c.awaitCreation("ran-stop-node3")
+			if disturb := handoverFaults[fault]; disturb != nil {
+				disturb(c)
+			}
+			c.pause(3 * time.Second)
+			c.run(1, "crm_resource --refresh -r svc -N node3")
+			c.pause(2 * time.Second)
+			c.write("resume", 0o644, "")
+			c.awaitService(1)
+			if c.fencings() == 0 {
+				t.Errorf("the service has moved, but node3 was not fenced:\n%s", c.read("actions.log"))
+			}
+		})
+	}
+}
