@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/replan"
 	"github.com/quorate/quorate/pengine/status"
-	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/transition/graph"
 )
 

@@ -57,4 +57,3 @@ func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
 		})
 	}
 }
-
