@@ -55,14 +55,23 @@ func isDisconnectedGuest(n *node) bool {
 }
 
 // stopsOfGuestDependents returns the planned stops and demotions outside a guest node whose resources depend on a
-// resource that may be running in the guest.
+// resource that may be running in the guest. It omits the prerequisites of resources that may run there unprobed, because
+// [scheduler.awaitHiddenDependents] makes those wait for the container instead.
 func (s *scheduler) stopsOfGuestDependents(guest *node, needs requirements) (ends []*action) {
 	isInGuest := func(r *rsc) bool { return r.mayProvideServiceIn(guest) }
+	var outlasting []*rsc
+	for _, top := range s.rscs {
+		for _, r := range top.primitives() {
+			if isInGuest(r) && !r.activeOn(guest) {
+				outlasting = append(outlasting, needs.of(r)...)
+			}
+		}
+	}
 	for _, a := range s.actions {
 		if a.task != taskStop && a.task != taskDemote || a.node == nil || a.node == guest || !a.belongsInGraph() {
 			continue
 		}
-		if a.rsc.isVariant(status.Primitive) && slices.ContainsFunc(needs.of(a.rsc), isInGuest) {
+		if a.rsc.isVariant(status.Primitive) && slices.ContainsFunc(needs.of(a.rsc), isInGuest) && !slices.Contains(outlasting, a.rsc) {
 			ends = append(ends, a)
 		}
 	}
