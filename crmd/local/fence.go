@@ -196,8 +196,22 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 // unfencingNeedsQuorum reports whether an "on" action may run only if no other partition can have fenced its target.
 // A client may always switch on the power, or reconnect a node that runs no resources.
 func (l *Node) unfencingNeedsQuorum(run *wire.FenceRun, device fencing.Device) bool {
-	target := l.Peers.ByName(run.Target)
-	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && target != nil && l.Runs(target.UUID())
+	return l.Fences.NeedsQuorum(run.Op, device) || l.Fences.Reconnects(run.Op, device) && l.mayRunResources(run.Target)
+}
+
+// mayRunResources reports whether a cluster or remote node has a resource that is active, or that was active before its
+// history was erased.
+func (l *Node) mayRunResources(name string) bool {
+	if l.Root == nil {
+		return true
+	}
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return true
+	}
+	return slices.ContainsFunc(c.Nodes, func(n *status.Node) bool {
+		return strings.EqualFold(n.Name, name) && len(n.Running)+len(n.Unprobed) > 0
+	})
 }
 
 // whyMissedChange returns a reason to distrust a fencing if the devices or levels have changed since the DC ordered it,
