@@ -109,8 +109,9 @@ type Executor interface {
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
 	// Forget cancels all recurring operations of a resource, reports them as canceled and
 	// deletes the resource's history. An empty name selects all resources. Forget is
-	// idempotent. It also cancels waiting one-shot operations, except stops. It fails and changes
-	// nothing while an agent that cannot be killed may still migrate the resource to another node.
+	// idempotent. It also cancels waiting one-shot operations, except stops and demotions. It fails
+	// and changes nothing while an agent that cannot be killed may still migrate the resource to another
+	// node.
 	Forget(ctx context.Context, resource string) error
 	// Watch subscribes to results. The subscription starts with a snapshot, which holds
 	// each operation's latest result and the operations in flight. New results follow.

@@ -139,9 +139,9 @@ func (c *Core) forget(now time.Duration, name string) {
 			list = append(list, e)
 		}
 	}
-	// A waiting stop is kept. It may repeat a stop whose agent has outlasted the previous executor, and that stop's
-	// failure would otherwise never be reported.
-	list = slices.DeleteFunc(list, func(e *entry) bool { return e.op.Action == "stop" })
+	// A waiting stop or demotion is kept. It may repeat one whose agent has outlasted the previous executor, and that
+	// agent's failure would otherwise never be reported.
+	list = slices.DeleteFunc(list, func(e *entry) bool { return e.op.Action == "stop" || e.op.Action == "demote" })
 	slices.SortFunc(list, func(a, b *entry) int { return cmp.Compare(a.call, b.call) })
 	for _, e := range list {
 		c.cancel(now, e)
