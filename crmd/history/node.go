@@ -314,6 +314,7 @@ var conclusiveExitCodes = []lrmd.ExitCode{
 // cannot be recomputed without the agent's metadata.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
+	started := n.instances.List()
 	for id := range n.resources {
 		n.Forget(id)
 	}
@@ -324,6 +325,12 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		n.restoreResult(res, old)
 	}
 	n.instances.Merge(snap.Instances...) // merge again, because the snapshot's instances are newer than its results
+	for _, i := range started {
+		// The executor knows only the parameters of the probe, but the stop must undo the start.
+		if i.Agent == n.instances[i.Resource].Agent && !i.Disowned && n.resources[i.Resource].awaitsRestartAfterProbe() {
+			n.instances.Merge(i)
+		}
+	}
 	// Add running operations last, so that their pending records replace the previous
 	// results, which may no longer be true.
 	for _, op := range snap.InFlight {
