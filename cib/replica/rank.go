@@ -327,7 +327,8 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 			merged.Promised = other.Promised
 		}
 		if other.Term.compare(merged.Term) > 0 {
-			merged.Term, merged.Voters, merged.Wide = other.Term, other.Voters, other.Wide
+			merged.Term, merged.Voters = other.Term, other.Voters
+			merged.Wide, merged.WideGroup = other.Wide, other.WideGroup
 		}
 	}
 	merged.Denied = nil

@@ -85,6 +85,8 @@ type record struct {
 	// Wide is the latest minor [term] whose group was a majority of Voters, although some members had new or emptied
 	// disks. A major term that follows it has all of its acknowledged writes.
 	Wide term `codec:"wd" json:"wide,omitzero"`
+	// WideGroup names the group of that term. Emptied disks forget their promises, so the number alone is not unique.
+	WideGroup string `codec:"wg,omitempty" json:"wide_group,omitempty"`
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
@@ -189,8 +191,8 @@ func (r *record) supersedes(other *record) bool {
 // outlived reports whether r's document has all acknowledged writes of the minor [term] in which the other document was
 // last written. The caller must know that r has had a later major term.
 func (r *record) outlived(other *record) bool {
-	return r.Wide.Minor > 0 && r.Wide == other.Wide && other.Written.Term == r.Wide && other.Written.Weak == 0 &&
-		sameCluster(other.Voters, r.Voters)
+	isSameTerm := r.Wide.Minor > 0 && r.Wide == other.Wide && r.WideGroup == other.WideGroup
+	return isSameTerm && other.Written.Term == r.Wide && other.Written.Weak == 0 && sameCluster(other.Voters, r.Voters)
 }
 
 // lastWriteTerm returns the [term] of the latest write with quorum, even if that write changed nothing.

@@ -146,7 +146,7 @@ func (c *Core) establishTerm() {
 	} else {
 		c.auth.minor = c.auth.term
 		if sameCluster(c.record.Voters, c.auth.nodes) && 2*countIn(nodesOf(c.members), c.auth.nodes) > len(c.auth.nodes) {
-			c.record.Wide = c.auth.term
+			c.record.Wide, c.record.WideGroup = c.auth.term, c.group
 		}
 	}
 	c.persist()

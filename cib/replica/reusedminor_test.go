@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import "testing"
+
+// Two groups reach the same minor term number, one before and one after a major term. The second group lacks no write,
+// so nothing conflicts with the write that it acknowledges. Three of the five nodes keep their disks.
+func TestWriteSurvivesAnEarlierMinorTermWithTheSameNumber(t *testing.T) {
+	for name, collides := range map[string]bool{"the number was used before": true, "control: it was not": false} {
+		t.Run(name, func(t *testing.T) {
+			w := formWithout(t, 5)
+			a, b, d, e := w.nodes[0], w.nodes[1], w.nodes[3], w.nodes[4]
+			w.cutOff(a)
+			if collides {
+				w.cutOff(a, b)
+			}
+			w.start(e)
+			w.drain()
+			w.cutOff(a)
+			for _, n := range []*node{d, e} {
+				w.crash(n)
+			}
+			for _, n := range []*node{d, e} {
+				n.disk, n.mark, w.part[n.id] = nil, Mark{}, w.part[a.id]
+				w.start(n)
+			}
+			w.drain()
+			id := w.commitOne(a)
+			t.Logf("written in %v; the other side is in %v", a.core.record.Written.Term, b.core.record.Term)
+			w.healAndDrain()
+			if !has(a.core.Root(), id) {
+				t.Errorf("the acknowledged write %s is lost", id)
+			}
+		})
+	}
+}
