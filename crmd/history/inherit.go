@@ -70,13 +70,6 @@ func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
-// awaitsRestartAfterProbe reports whether the resource's last operation is a probe for which [Resource.outdatesProbe]
-// held. It is false if r is nil.
-func (r *Resource) awaitsRestartAfterProbe() bool {
-	last := r.lastRecord()
-	return document.Get(last, "operation") == "monitor" && status.StartedWith(last) != nil
-}
-
 // lastRecord returns the record RSC_last_0. It returns nil if there is none, or if r is nil.
 func (r *Resource) lastRecord() *etree.Element {
 	if r == nil {

@@ -326,9 +326,12 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	}
 	n.instances.Merge(snap.Instances...) // merge again, because the snapshot's instances are newer than its results
 	for _, i := range started {
-		// The executor knows only the parameters of the probe, but the stop must undo the start.
-		if i.Agent == n.instances[i.Resource].Agent && !i.Disowned && n.resources[i.Resource].awaitsRestartAfterProbe() {
-			n.instances.Merge(i)
+		// After a refresh, the executor knows only the parameters of the probe, but the stop must undo the start. A record
+		// that carries the digests of an earlier start shows that no operation has set other parameters.
+		now, last := n.instances[i.Resource], n.resources[i.Resource].lastRecord()
+		if i.Known() && i.Agent == now.Agent && !i.Disowned && status.StartedWith(last) != nil {
+			now.Params = i.Params
+			n.instances[i.Resource] = now
 		}
 	}
 	// Add running operations last, so that their pending records replace the previous
