@@ -141,7 +141,9 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	// A waiting stop or demotion is kept. It may repeat one whose agent has outlasted the previous executor, and that
 	// agent's failure would otherwise never be reported.
-	list = slices.DeleteFunc(list, func(e *entry) bool { return e.op.Action == "stop" || e.op.Action == "demote" })
+	list = slices.DeleteFunc(list, func(e *entry) bool {
+		return !e.recurs() && (e.op.Action == "stop" || e.op.Action == "demote")
+	})
 	slices.SortFunc(list, func(a, b *entry) int { return cmp.Compare(a.call, b.call) })
 	for _, e := range list {
 		c.cancel(now, e)
