@@ -28,6 +28,22 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
+	// Unapplied holds the parameters of a reload that has failed or was interrupted. Some of them may be in effect, so a
+	// stop must undo them too.
+	Unapplied map[string]string `json:",omitempty"`
+}
+
+// keepsParams names the meta-attribute that [Op.KeepingParams] sets.
+const keepsParams = "CRM_meta_keeps_parameters"
+
+// KeepingParams returns a copy of a probe whose result does not replace the parameters of the resource's [Instance].
+// A probe that finds a service does not show which parameters are in effect. Use this method if nobody can have
+// restarted the service since those parameters were recorded.
+func (op Op) KeepingParams() Op {
+	params := map[string]string{keepsParams: "true"}
+	maps.Copy(params, op.Params)
+	op.Params = params
+	return op
 }
 
 // Known reports whether the instance's agent and parameters are known.
@@ -96,17 +112,20 @@ func (m Instances) For(op Op) Instance {
 // its start is pending.
 func (m Instances) Observe(res Result) {
 	op := res.Op
-	done := res.Status == StatusDone
+	done, i := res.Status == StatusDone, m.For(op)
 	switch {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
+	case res.ShowsActive() && op.Params[keepsParams] != "" && i.Agent == op.Agent && !i.Failed:
 	case res.ShowsActive():
 		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params)}
 	case res.Status == StatusPending:
 	case showsStopped(res):
 		delete(m, op.Resource)
 	default:
-		i := m.For(op)
 		i.Resource = op.Resource
+		if op.IsReload() && i.Agent == op.Agent && !res.isRefusal() {
+			i.Unapplied = InstanceParams(op.Params)
+		}
 		if op.Action == "stop" && !res.Lost || op.Action == "monitor" && (done || !i.Known() && !res.Lost) {
 			i.Failed = true
 		}
@@ -119,12 +138,7 @@ func (res Result) ShowsActive() bool {
 	done := res.Status == StatusDone
 	switch res.Op.Action {
 	case "start", "migrate_from":
-		// These exit codes mean that the agent started nothing, because it found the parameters or this
-		// node unsuitable.
-		unsuitable := []ExitCode{
-			outcome.InvalidParam, outcome.Unimplemented, outcome.InsufficientPriv, outcome.NotInstalled, outcome.NotConfigured,
-		}
-		return res.Status == StatusPending || !slices.Contains(unsuitable, res.ExitCode)
+		return res.Status == StatusPending || !res.isRefusal()
 	case "reload", "reload-agent":
 		return done && res.ExitCode == outcome.OK
 	case "monitor":
@@ -132,6 +146,13 @@ func (res Result) ShowsActive() bool {
 		return done && slices.Contains(running, res.ExitCode)
 	}
 	return false
+}
+
+// isRefusal reports whether the agent has changed nothing, because it found the parameters or this node unsuitable.
+func (res Result) isRefusal() bool {
+	return slices.Contains([]ExitCode{
+		outcome.InvalidParam, outcome.Unimplemented, outcome.InsufficientPriv, outcome.NotInstalled, outcome.NotConfigured,
+	}, res.ExitCode)
 }
 
 func showsStopped(res Result) bool {
@@ -148,7 +169,8 @@ func showsStopped(res Result) bool {
 func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "reload-agent" }
 
 // LongestRun returns how long to allow for the result of a one-shot operation that is not queued. A stop or demotion gets
-// its timeout twice, because the executor repeats it after its own restart, or after it has killed leftover processes.
+// its timeout twice, because the executor repeats it after its own restart, after it has killed leftover processes, or to
+// undo a failed reload.
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout

@@ -66,7 +66,7 @@ func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
 		return false
 	}
-	// After an earlier refresh, r.Started has the parameters of that probe, and only the record knows better.
+	// An older executor replaces r.Started with the parameters of an earlier probe, and then only the record knows better.
 	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 

@@ -108,6 +108,16 @@ func (n *Node) SetManaged(id string, managed bool) {
 	}
 }
 
+// PrepareProbe returns the probe to submit. If the service has been under the cluster's control since it was started with
+// other parameters, the probe is marked so that the executor keeps those parameters for the stop.
+func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
+	erased := n.unconfirmed[probe.Resource]
+	if erased == nil || !erased.managed || maps.Equal(n.instances[probe.Resource].Params, InstanceParams(probe.Params)) {
+		return probe
+	}
+	return probe.KeepingParams()
+}
+
 // showsFault is like [IsFailure], but ignores a probe that has found a healthy service.
 func showsFault(record *etree.Element) bool {
 	rc := document.Get(record, "rc-code")

@@ -211,10 +211,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r.annotate(res, records, n.unconfirmed[op.Resource])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
-	// A probe that finds the service does not show that its parameters are in effect, and the stop must undo the start.
-	if i := n.instances.For(op); i.Agent != op.Agent || i.Failed || !n.unconfirmed[op.Resource].outdatesProbe(res) {
-		n.instances.Observe(res)
-	}
+	n.instances.Observe(res)
 	n.copyInstance(r)
 	if res.Status != lrmd.StatusPending && res.ShowsActive() {
 		delete(n.arriving, op.Resource)
@@ -314,7 +311,6 @@ var conclusiveExitCodes = []lrmd.ExitCode{
 // cannot be recomputed without the agent's metadata.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
-	started := n.instances.List()
 	for id := range n.resources {
 		n.Forget(id)
 	}
@@ -325,15 +321,6 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 		n.restoreResult(res, old)
 	}
 	n.instances.Merge(snap.Instances...) // merge again, because the snapshot's instances are newer than its results
-	for _, i := range started {
-		// After a refresh, the executor knows only the parameters of the probe, but the stop must undo the start. A record
-		// that carries the digests of an earlier start shows that no operation has set other parameters.
-		now, last := n.instances[i.Resource], n.resources[i.Resource].lastRecord()
-		if i.Known() && i.Agent == now.Agent && !i.Disowned && status.StartedWith(last) != nil {
-			now.Params = i.Params
-			n.instances[i.Resource] = now
-		}
-	}
 	// Add running operations last, so that their pending records replace the previous
 	// results, which may no longer be true.
 	for _, op := range snap.InFlight {

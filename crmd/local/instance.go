@@ -36,7 +36,7 @@ func (l *machine) underRunningName(a *graph.Action) *graph.Action {
 
 // addressInstance returns op with the agent and parameters that the running instance was started with. It changes
 // only stops, demotions and notifications. The configuration may have changed since the start, and with the new
-// parameters the agent might not find the instance.
+// parameters the agent might not find the instance. A probe is marked if it must not replace those parameters.
 func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 	i, known := l.history.Instance(op.Resource)
 	if arrival, ok := l.history.Arrival(op.Resource); ok && !known && arrival.Agent != op.Agent {
@@ -49,6 +49,8 @@ func (l *machine) addressInstance(op lrmd.Op) lrmd.Op {
 		return op
 	case op.Action == "stop":
 		return i.Apply(op)
+	case op.Action == "monitor" && op.Interval == 0:
+		return l.history.PrepareProbe(op)
 	case op.Action != "demote" && op.Action != "notify":
 		return op
 	}

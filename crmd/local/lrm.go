@@ -123,6 +123,7 @@ func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 		}
 	}
 	monitors := l.unansweredMonitors(l.history.Resources()...)
+	l.noteManaged(slices.Collect(maps.Keys(l.resourcesWithHistory())))
 	l.restoreHistory(kept)
 	l.trackMonitors(monitors...)
 	// Keep unfinished operations pending in the new history, because the DC may run the scheduler after any write.

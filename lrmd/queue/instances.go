@@ -15,9 +15,9 @@ import (
 // uncheckedReason begins the exit reason of a probe that could not check an active resource.
 const uncheckedReason = "the resource was active on this node, and the probe cannot check it: "
 
-// minSecondProbe is the minimum timeout of a second probe, unless the operation's own timeout is shorter. It is well
+// minSecondRun is the minimum timeout of a second probe or stop, unless the operation's own timeout is shorter. It is well
 // below the default cluster-delay, which the DC allows on top of that timeout.
-const minSecondProbe = 20 * time.Second
+const minSecondRun = 20 * time.Second
 
 // instances returns the resources that may be active. Older releases do not save the Instances field, so
 // the Results and Strays fields are consulted too.
@@ -82,7 +82,7 @@ func isUnchecked(res lrmd.Result) bool {
 // was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
 // configuration has changed, because the probe may then have missed the old instance or its role.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
-	if e.op.Action != "monitor" || e.recurs() || e.firstProbe != nil {
+	if e.op.Action != "monitor" || e.recurs() || e.firstRun != nil {
 		return false
 	}
 	if res.ExitCode != outcome.NotRunning && !isUnchecked(res) && !findsUnpromoted(e.op, res) {
@@ -92,20 +92,54 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
 }
 
-// opToRun returns the operation to pass to the agent for e. For a second probe, it substitutes the agent
-// and parameters that the resource was last active with, and subtracts the first probe's duration from the
-// timeout.
+// needsSecondStop reports whether a successful stop must be repeated with the parameters of a failed reload.
+func (c *Core) needsSecondStop(e *entry, res lrmd.Result) bool {
+	if e.op.Action != "stop" || e.recurs() || e.firstRun != nil || !succeeded(res) {
+		return false
+	}
+	unapplied := c.instances[e.op.Resource].Unapplied
+	return unapplied != nil && !maps.Equal(unapplied, lrmd.InstanceParams(e.op.Params))
+}
+
+func succeeded(res lrmd.Result) bool { return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK }
+
+// opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
+// resource was last active with, and a second stop gets the parameters of the failed reload. The first run's duration
+// is subtracted from the timeout of both.
 func (c *Core) opToRun(e *entry) lrmd.Op {
-	if e.firstProbe == nil {
+	if e.firstRun == nil {
 		return e.op
 	}
-	op := c.instances[e.op.Resource].Apply(e.op)
-	op.Timeout = max(op.Timeout-e.firstProbe.Ran, min(op.Timeout, minSecondProbe))
+	i := c.instances[e.op.Resource]
+	if e.op.Action == "stop" {
+		i.Params = i.Unapplied
+	}
+	op := i.Apply(e.op)
+	op.Timeout = max(op.Timeout-e.firstRun.Ran, min(op.Timeout, minSecondRun))
 	return op
 }
 
-// chooseProbe decides which result to report if a probe ran twice, first with the new parameters and then with the
-// old ones. For any other operation, it returns res unchanged.
+// chooseResult returns the result to report for an operation, given the result of its last run.
+//
+// A failure of a second stop is only noted in the exit reason. The reload has probably failed because its parameters are
+// wrong, and then the stop fails with them too. A mistake in a parameter must not get the node fenced.
+func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
+	switch {
+	case e.firstRun == nil:
+		return res
+	case e.op.Action != "stop":
+		return c.chooseProbe(e, res)
+	}
+	stop := *e.firstRun
+	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
+	if !succeeded(res) {
+		stop.ExitReason = "the resource has stopped, but a second stop with the parameters of its failed reload has failed: " +
+			cmp.Or(res.ExitReason, res.ExitCode.Word())
+	}
+	return stop
+}
+
+// chooseProbe decides which result to report for a probe that ran twice.
 //
 // The first probe uses the new parameters, and the second uses the old ones. Normally the second result is reported,
 // so that the scheduler sees the change and restarts the resource. The first result is reported if the second probe
@@ -113,16 +147,13 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 // suggest that the old parameters are wrong, and an administrator must be able to recover by correcting them and
 // running a cleanup. For a running instance of a promotable clone, see [Core.chooseRole].
 func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
-	if e.firstProbe == nil {
-		return res
-	}
 	switch {
 	case res.ExitCode == outcome.NotRunning:
-		return *e.firstProbe
-	case findsUnpromoted(e.op, *e.firstProbe):
-		return c.chooseRole(*e.firstProbe, res)
+		return *e.firstRun
+	case findsUnpromoted(e.op, *e.firstRun):
+		return c.chooseRole(*e.firstRun, res)
 	case c.isFailureCleanedUp(e.op.Resource) && !res.ShowsActive():
-		return *e.firstProbe
+		return *e.firstRun
 	}
 	res.Op.Timeout = e.op.Timeout
 	return res

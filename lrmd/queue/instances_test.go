@@ -178,3 +178,52 @@ func TestFailedRoleCheckIsAnErrorOnlyIfInstanceMayBePromoted(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkedProbeKeepsParametersOfStart(t *testing.T) {
+	c := New(DefaultConfig(1))
+	runToEnd(t, c, operation("start", "old"), 0)
+	c.Forget(0, "")
+	runToEnd(t, c, operation("monitor", "new").KeepingParams(), 0)
+	for name, c := range map[string]*Core{"running": c, "crash": restarted(c.Saved()), "restart": restarted(c.Left())} {
+		if s := c.Snapshot(); len(s.Instances) != 1 || s.Instances[0].Params["device"] != "old" {
+			t.Errorf("%s: the instances are %+v", name, s.Instances)
+		}
+	}
+}
+
+func TestStopIsRepeatedWithParametersOfFailedReload(t *testing.T) {
+	for _, test := range []struct {
+		name               string
+		reload, stop, undo lrmd.ExitCode
+		wantDevices        string
+	}{
+		{name: "failed reload", reload: 1, wantDevices: "old new"},
+		{name: "failed second stop", reload: 1, undo: 1, wantDevices: "old new"},
+		{name: "failed first stop", reload: 1, stop: 1, wantDevices: "old"},
+		{name: "refused reload", reload: 6, wantDevices: "old"},
+	} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		runToEnd(t, c, operation("reload-agent", "new"), test.reload)
+		c = restarted(c.Left())
+		_, out, _ := c.Submit(0, operation("stop", "old"))
+		var devices []string
+		var reports []lrmd.Result
+		for ; len(out) > 0; out = out[1:] {
+			switch o := out[0].(type) {
+			case Start:
+				exit := []lrmd.ExitCode{test.stop, test.undo}[len(devices)]
+				devices = append(devices, o.Op.Params["device"])
+				out = append(out, c.Finished(0, o.Run, lrmd.Result{ExitCode: exit})...)
+			case Report:
+				reports = append(reports, o.Result)
+			}
+		}
+		if got := strings.Join(devices, " "); got != test.wantDevices {
+			t.Errorf("%s: the stop ran with %q, want %q", test.name, got, test.wantDevices)
+		}
+		if len(reports) != 1 || reports[0].ExitCode != test.stop || (reports[0].ExitReason != "") != (test.undo != 0) {
+			t.Errorf("%s: the reports are %+v", test.name, reports)
+		}
+	}
+}

@@ -67,9 +67,9 @@ type entry struct {
 	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
-	// firstProbe is set while a probe runs a second time, with the resource's old parameters. It holds the
+	// firstRun is set while a probe or stop runs a second time, with other parameters. It holds the
 	// result of the first run.
-	firstProbe *lrmd.Result
+	firstRun *lrmd.Result
 }
 
 type verdict struct {
@@ -286,10 +286,10 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = c.opToRun(e), e.call, e.waited
 	c.observeRole(res)
-	if c.needsSecondProbe(e, res) {
-		// Start the second probe at once, in the concurrency slot that the first one has just freed, so
+	if c.needsSecondProbe(e, res) || c.needsSecondStop(e, res) {
+		// Start the second run at once, in the concurrency slot that the first one has just freed, so
 		// that both finish within the operation's timeout.
-		e.firstProbe = &res
+		e.firstRun = &res
 		r.queue = slices.Insert(r.queue, 0, e)
 		c.start(now, r)
 		return c.takeOutputs()
@@ -314,7 +314,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
-		res = resolveDegraded(c.checkProbe(c.chooseProbe(e, res)))
+		res = resolveDegraded(c.checkProbe(c.chooseResult(e, res)))
 		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})

@@ -28,7 +28,7 @@ done
 // A managed resource is probed between a change of its parameters and the restart that the change causes. The probe
 // finds it with the new parameters. The stop must still undo everything that the start has done.
 func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
-	for _, disturbance := range []string{"nothing", "refresh"} {
+	for _, disturbance := range []string{"nothing", "refresh", "restart"} {
 		t.Run(disturbance, func(t *testing.T) {
 			c := newHookedCluster(t, "")
 			c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
@@ -39,8 +39,11 @@ func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
 			c.write("hook-stop-node2", 0o644, awaitResume)
 			c.run(1, "crm_resource -r shares -p items -v a")
 			c.awaitCreation("ran-stop-node2")
-			if disturbance == "refresh" {
+			switch disturbance {
+			case "refresh":
 				c.run(1, "crm_resource --refresh -r shares")
+			case "restart":
+				handoverFaults["restart"](c)
 			}
 			c.pause(3 * time.Second)
 			c.write("resume", 0o644, "")
@@ -53,6 +56,34 @@ func TestStopAfterProbeGetsParametersOfStart(t *testing.T) {
 			c.awaitIdle(1)
 			if c.hasFile("b-node3") {
 				t.Errorf("the item b is active on node1 and node3:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
+			}
+		})
+	}
+}
+
+// A reload activates a new item and then fails. The stop must deactivate that item before the resource moves.
+func TestStopUndoesUnfinishedReload(t *testing.T) {
+	for title, ending := range map[string]string{"control": "exit 0", "failure": "exit 1", "crash": "sleep 4; exit 0"} {
+		t.Run(title, func(t *testing.T) {
+			c := newHookedCluster(t, "")
+			c.write("ocf/test/list", 0o755, strings.NewReplacer("@DIR@", c.dir, "start)", "start | reload-agent)", "<parameters/><actions/>",
+				`<parameters><parameter name="items" reloadable="1"/></parameters><actions><action name="reload-agent"/></actions>`,
+			).Replace(listAgent)+`if [ "$1" = reload-agent ]; then `+ending+"; fi\n")
+			c.loadConfig(1, "primitive shares ocf:test:list params items=a op monitor interval=2s meta migration-threshold=1\n"+
+				"location home shares 100: node3\nlocation second shares 10: node1")
+			c.awaitCreation("a-node3")
+			c.awaitIdle(1)
+			c.run(1, "crm_resource -r shares -p items -v a,b")
+			c.awaitCreation("b-node3")
+			if disturb := handoverFaults[title]; disturb != nil {
+				disturb(c)
+			}
+			c.pause(3 * time.Second)
+			c.run(1, "crm_standby -N node3 -v on")
+			c.awaitCreation("b-node1")
+			c.awaitIdle(1)
+			if c.hasFile("b-node3") {
+				t.Errorf("the item b is active on node1 and node3:\n%s", c.read("list.log"))
 			}
 		})
 	}
