@@ -188,7 +188,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 		// show which CIB is outdated, because writes without quorum raise them too.
 		return l.name + " or the DC has an outdated configuration of device " + device.ID + "; check their CIB daemons"
 	case run.Action == "on" && !l.MayUnfence() && l.unfencingNeedsQuorum(run, device):
-		return "another partition may have fenced " + run.Target
+		return "another partition may have fenced " + run.Target + "; try again when quorum is back and the absent nodes have joined or are confirmed down"
 	}
 	return cmp.Or(l.whyUnneeded(run), l.Fences.WhyRecalled(run.ID))
 }
