@@ -39,7 +39,7 @@ type watchdog struct {
 	timerSet  bool          // timerWatchdog is set
 	exempt    bool          // this node is not in the host list of the fence_watchdog device
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
-	promised  time.Duration // the timeout that other nodes may rely on, or 0; kept if the node disarms without quorum
+	promised  time.Duration // the timeout that other nodes may rely on, or 0; it can outlast the armed timeout
 	fedAt     time.Duration // when the watchdog was last fed
 	triedFeed bool          // this controller has tried to feed the watchdog, which may have armed it even after an error
 	withheld  string        // the last logged reason for not feeding the watchdog, or ""
@@ -72,6 +72,9 @@ type watchdogReport struct {
 
 // isBeingFenced reports whether a DC has told this node to stop feeding its watchdog.
 func (w *watchdog) isBeingFenced() bool { return len(w.orders) > 0 }
+
+// countsDown reports whether the device, or the timer that replaces it, resets this node unless it is fed.
+func (w *watchdog) countsDown() bool { return w.armed > 0 || w.failedArmed }
 
 // hasFailed reports whether the watchdog is known to be unusable.
 func (w *watchdog) hasFailed() bool { return w.armed == 0 && w.note != "" }
@@ -165,18 +168,18 @@ func (l *Node) watchdogTick() {
 	// Keep the watchdog's timeout until this node's self-fencing record is retracted. As an exception, an idle node
 	// without quorum may disarm its watchdog, so that an administrator can run the node on its own. The node arms the
 	// watchdog again when quorum returns.
-	if w.promised > 0 && (timeout > 0 || l.Quorum.Quorate || w.armed > 0 && l.mayHoldResources()) {
+	if w.promised > 0 && (timeout > 0 || l.Quorum.Quorate || w.countsDown() && l.mayHoldResources()) {
 		timeout = w.promised
 	}
 	l.dropUnneededOrders()
 	if w.failedArmed && !l.isReliedOn(byWatchdog) {
 		l.feedWatchdog(0) // The record is retracted, so stop the executor's timer.
-	} else if timeout > 0 || w.armed > 0 {
+	} else if timeout > 0 || w.countsDown() {
 		l.feedWatchdog(timeout)
 	}
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
-	w.timerSet = timeout > 0 || w.armed > 0 || w.promised > 0 || w.failedArmed || w.note != "" || len(w.waits) > 0 || !shown
+	w.timerSet = timeout > 0 || w.countsDown() || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
 	if w.timerSet {
 		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedInterval})
 	}
@@ -195,7 +198,7 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
 	runs := l.needsWatchdog()
-	unproven := !l.hasValidLease() && (runs || w.armed == 0 || l.isConnected() && l.Quorum.Quorate)
+	unproven := !l.hasValidLease() && (runs || !w.countsDown() || l.isConnected() && l.Quorum.Quorate)
 	switch {
 	case w.isBeingFenced(): // Do not feed. The reason was logged when the fencing order arrived.
 	case unproven:
@@ -270,7 +273,7 @@ func (l *Node) Fed(ev step.Fed) {
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
-		w.armed, w.promised, w.note = 0, 0, ev.Err.Error()
+		w.armed, w.note = 0, ev.Err.Error() // The promise stands until the other nodes know of the failure.
 	}
 	w.failedArmed = ev.Timeout > 0 && w.armed == 0 && (wasArmed > 0 || w.failedArmed)
 	if w.armed != wasArmed && !l.leaving {

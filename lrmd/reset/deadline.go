@@ -30,6 +30,8 @@ const (
 	// deviceHeadStart is how long after the deadline the executor waits before it resets the machine. The
 	// delay lets the watchdog device do so first.
 	deviceHeadStart = 10 * time.Millisecond
+	// maxLogDelay is how long a reset waits for its log message to be written.
+	maxLogDelay = 100 * time.Millisecond
 	// maxOverdue is how far in the past a recorded deadline can be before it is ignored. Such a record is
 	// probably stale: an older executor that does not update deadlineFile may have fed or disarmed the
 	// watchdog since.
@@ -130,7 +132,10 @@ func (g *Guard) cancelResetLocked() {
 
 // enforce resets the machine. It must not take mu, because a feed holds that lock for as long as the driver blocks.
 func (g *Guard) enforce() {
+	// The log blocks if the journal has stopped reading. There is no fallback if this reset fails.
+	impatient := g.Clock.AfterFunc(maxLogDelay, func() { _ = g.End(sbd.Reset) })
 	g.Log.Error("self-fencing this machine now", "how", sbd.Reset.String(), "why", "the watchdog was not fed in time")
+	impatient.Stop()
 	if err := g.End(sbd.Reset); err != nil {
 		g.Log.Error("cannot reset this machine", "error", err.Error())
 	}

@@ -173,10 +173,8 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 		return w.disarmLocked()
 	}
 	if timeout != w.timeout {
-		want := int(timeout.Seconds())
-		_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, want)
-		if got, _ := w.ioctl(unix.WDIOC_GETTIMEOUT, 0); err != nil || got == 0 || got > want {
-			return errors.Join(fmt.Errorf("%s %w of %v", path, errBadTimeout, timeout), w.disarmLocked())
+		if err := w.setTimeoutLocked(path, timeout); err != nil {
+			return errors.Join(err, w.disarmLocked())
 		}
 		// Enable the device explicitly. Opening a device arms it, but a device inherited from a crashed
 		// executor may have been disarmed just before the crash. An error is harmless, because a driver
@@ -193,6 +191,24 @@ func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 	}
 	_, err := w.ioctl(unix.WDIOC_KEEPALIVE, 0)
 	return err
+}
+
+// setTimeoutLocked sets the timeout of the open device. It returns errBadTimeout only if the driver refuses the value, and
+// not if the device has failed, because the [Guard] must replace a failed device with its timer.
+func (w *Watchdog) setTimeoutLocked(path string, timeout time.Duration) error {
+	want, got := int(timeout.Seconds()), 0
+	_, err := w.ioctl(unix.WDIOC_SETTIMEOUT, want)
+	if err == nil {
+		got, err = w.ioctl(unix.WDIOC_GETTIMEOUT, 0)
+	}
+	isRefused := errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOTTY)
+	switch {
+	case err != nil && !isRefused:
+		return fmt.Errorf("set the timeout of %s: %w", path, err)
+	case err != nil, got == 0, got > want:
+		return fmt.Errorf("%s %w of %v", path, errBadTimeout, timeout)
+	}
+	return nil
 }
 
 func (w *Watchdog) disarmLocked() error {

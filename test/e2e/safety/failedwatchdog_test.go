@@ -1,0 +1,183 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// buildFakeDriver is like buildFakeWatchdog, but lrmd runs its real device code on a regular file and the fake driver
+// hook of the unit tests. The driver fails every request once the node's root has a file named "watchdog-failed".
+const buildFakeDriver = `set -e
+cd ../../..
+cp $QUORATE_SAFETY/{quorate,messagingd,cibd,pengined,transitiond,crmd} $OUT
+cat >$OUT/fake.go <<'END'
+package reset
+
+import (
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+func FakeFeed(root string) *Watchdog {
+	if len(root) < 2 || os.WriteFile(root+"/fake-watchdog", nil, 0o600) != nil {
+		panic("the node is not relocated")
+	}
+	var timeout int
+	return &Watchdog{Device: root + "/fake-watchdog", fakeIoctl: func(_ *os.File, request uint, value int) (int, error) {
+		if _, err := os.Stat(root + "/watchdog-failed"); err == nil {
+			return 0, unix.EIO
+		}
+		if request == unix.WDIOC_SETTIMEOUT {
+			timeout = value
+		}
+		return timeout, nil
+	}}
+}
+END
+sed 's/dog.Feed(timeout)/fake.Feed(timeout)/; s/dog.Inherit()/fake := reset.FakeFeed(env.Paths.Root)/' cmd/internal/lrmd/guard.go >$OUT/guard.go
+echo "{\"Replace\": {\"cmd/internal/lrmd/guard.go\": \"$OUT/guard.go\", \"lrmd/reset/fake.go\": \"$OUT/fake.go\"}}" >$OUT/overlay.json
+go build -overlay $OUT/overlay.json -o $OUT/lrmd ./cmd/lrmd`
+
+func fakeDriverPrograms(t *testing.T) string {
+	if os.Getenv("QUORATE_SAFETY") == "" {
+		t.Skip("run it with make test-full SUITE=safety")
+	}
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", buildFakeDriver)
+	cmd.Env = append(os.Environ(), "OUT="+dir)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return dir
+}
+
+// clusterWithFailedWatchdog returns three nodes with watchdog fencing. Node1 and node2 run only their messaging
+// daemons, so they miss the news that the watchdog of node3 has failed. Node3 runs the service.
+func clusterWithFailedWatchdog(t *testing.T, bin string) *cluster {
+	c := newCluster(t, 3)
+	c.bin = bin
+	for n := 1; n <= 2; n++ {
+		c.startDaemons(n, "messagingd")
+		c.startDaemons(n, pacemakerDaemons)
+	}
+	c.startWithSeparateDaemon(3, "lrmd")
+	c.awaitOnline(1, 2, 3)
+	c.loadConfig(1, "property stonith-watchdog-timeout=10s no-quorum-policy=freeze\n"+service+"\n"+preferNode3)
+	c.awaitService(3)
+	for n := 1; n <= 3; n++ {
+		c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N "+name(n), "s")
+	}
+	c.awaitIdle(1)
+	for n := 1; n <= 2; n++ {
+		c.signal(n, pacemakerDaemons, syscall.SIGTERM)
+	}
+	c.write("node3/watchdog-failed", 0o644, "")
+	c.awaitText("node3.log", "this node cannot be fenced by its watchdog")
+	c.pause(2 * time.Second)
+	return c
+}
+
+// The timer in lrmd replaces a failed watchdog until the other nodes know of the failure. That timer must still reset
+// an isolated node after an administrator has raised the timeout or restarted lrmd.
+func TestTimerReplacesFailedWatchdogAfterAnAdministratorCommand(t *testing.T) {
+	bin := fakeDriverPrograms(t)
+	for title, command := range map[string]func(*cluster){
+		"control":        func(*cluster) {},
+		"raised timeout": func(c *cluster) { c.run(3, "crm_attribute -n stonith-watchdog-timeout -v 120s") },
+		"lrmd restart": func(c *cluster) {
+			c.signal(3, "lrmd", syscall.SIGTERM)
+			c.startDaemons(3, "lrmd")
+		},
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := clusterWithFailedWatchdog(t, bin)
+			command(c)
+			c.pause(7 * time.Second)
+			if strings.Contains(c.read("node3.log"), resetMessage) {
+				t.Fatal("node3 was reset before it was cut off")
+			}
+			c.cutOffFromPeers(3)
+			for n := 1; n <= 2; n++ {
+				c.startDaemons(n, pacemakerDaemons)
+			}
+			c.checkTakeoverFollowsReset(3)
+			t.Logf("the service runs on %v; node3 was reset: %t", c.activeNodes(), strings.Contains(c.read("node3.log"), resetMessage))
+		})
+	}
+}
+
+// An administrator turns watchdog fencing off because the device has failed. The node has quorum and must not be reset.
+func TestDisablingAFailedWatchdogDoesNotResetTheNode(t *testing.T) {
+	bin := fakeDriverPrograms(t)
+	withControl(t, func(t *testing.T, disables bool) {
+		c := clusterWithFailedWatchdog(t, bin)
+		if disables {
+			c.run(3, "crm_attribute -n stonith-watchdog-timeout -v 0")
+		}
+		c.pause(15 * time.Second)
+		if log := c.read("node3.log"); strings.Contains(log, resetMessage) {
+			lines := strings.Split(log, "\n")
+			t.Errorf("node3 was reset although it has quorum:\n%s", strings.Join(lines[max(len(lines)-12, 0):], "\n"))
+		}
+	})
+}
+
+// The timeout changes while the other nodes run only their messaging daemons, and the last node then restarts its
+// Pacemaker daemons. The other nodes still rely on the old timeout.
+func TestUnseenWatchdogChangeIsSafeAfterAStackRestart(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	for title, size := range map[string]int{"tie-breaker": 2, "majority": 3} {
+		for kind, timeout := range map[string]string{"control": "10s", "scenario": "120s"} {
+			t.Run(title+"/"+kind, func(t *testing.T) {
+				c := watchdogClusterOnLastNode(t, bin, size, "no-quorum-policy=freeze")
+				for n := 1; n < size; n++ {
+					c.signal(n, pacemakerDaemons, syscall.SIGTERM)
+				}
+				c.run(size, "crm_attribute -n stonith-watchdog-timeout -v "+timeout)
+				c.pause(2 * time.Second)
+				c.signal(size, pacemakerDaemons, syscall.SIGTERM)
+				c.startDaemons(size, pacemakerDaemons)
+				c.pause(25 * time.Second)
+				t.Logf("after the restart, the service runs on %v", c.activeNodes())
+				c.cutOffFromPeers(size)
+				for n := 1; n < size; n++ {
+					c.startDaemons(n, pacemakerDaemons)
+				}
+				c.checkTakeoverFollowsReset(size)
+			})
+		}
+	}
+}
+
+// The administrator sets no-quorum-policy=ignore while the other nodes run only their messaging daemons, and then
+// restarts the Pacemaker daemons of the last node. The other nodes still rely on that node's watchdog.
+func TestNodeThatIgnoresQuorumKeepsItsWatchdogAfterAStackRestart(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, restarts bool) {
+		c := watchdogClusterOnLastNode(t, bin, 3, "")
+		for n := 1; n <= 2; n++ {
+			c.signal(n, pacemakerDaemons, syscall.SIGTERM)
+		}
+		c.run(3, "crm_attribute -n no-quorum-policy -v ignore")
+		c.pause(2 * time.Second)
+		if restarts {
+			c.signal(3, pacemakerDaemons, syscall.SIGTERM)
+			c.startDaemons(3, pacemakerDaemons)
+		}
+		c.pause(40 * time.Second)
+		t.Logf("before the partition, the service runs on %v\n%s", c.activeNodes(), c.run(3, "crm_mon -1"))
+		c.cutOffFromPeers(3)
+		for n := 1; n <= 2; n++ {
+			c.startDaemons(n, pacemakerDaemons)
+		}
+		c.checkTakeoverFollowsReset(3)
+	})
+}
