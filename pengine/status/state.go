@@ -359,6 +359,9 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	if r != nil && !r.Is(Managed) {
 		n.Maintenance = true
 	}
+	if n.Online && n.isFencingRequested() && c.Options.FencingEnabled && c.IsRunByQuorate() { // Pacemaker ignores the request.
+		c.FenceNode(n, "fencing was requested", false)
+	}
 	if v, has := n.Attrs["resource-discovery-enabled"]; has && !value.True(v) {
 		c.warnf("support for the resource-discovery-enabled node attribute is deprecated")
 		if !n.IsRemote() || c.Options.FencingEnabled {

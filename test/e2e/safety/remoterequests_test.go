@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+func remoteIsFenced(c *cluster) {
+	lab.Until(c.t, 30*time.Second, "node4 is fenced", c.fileContains("fencing.log", "node4"))
+}
+
+func editsService(old, text string) remoteStep {
+	return func(c *cluster) {
+		c.write("ocf/test/service", 0o755, strings.Replace(c.read("ocf/test/service"), old, text, 1))
+	}
+}
+
+func waits(seconds time.Duration) remoteStep {
+	return func(c *cluster) { c.pause(seconds * time.Second) }
+}
+
+// breaksFencing makes the fence device fail until repairsFencing is called.
+func breaksFencing(c *cluster) {
+	c.write("broken-device", 0o644, "")
+	for n := 1; n <= 3; n++ {
+		file := name(n) + "/usr/sbin/fence_recorded"
+		c.write(file, 0o755, strings.Replace(c.read(file), "*action=reboot*)",
+			"*action=reboot*) [ -e "+c.path("broken-device")+" ] && exit 1;", 1))
+	}
+}
+
+func repairsFencing(c *cluster) { c.check(os.Remove(c.path("broken-device"))) }
+
+// The node attribute terminate must get a remote node fenced, as it does a cluster node.
+func TestTerminateFencesRemoteNode(t *testing.T) {
+	terminates := func(node string) remoteStep {
+		return runsTool("crm_attribute -n terminate -v true -l reboot -N " + node)
+	}
+	runRemoteScenarios(t, map[string][]remoteStep{
+		"control": {terminates("node3"), func(c *cluster) { c.awaitText("fencing.log", "node3") }},
+		"remote":  {terminates("node4"), remoteIsFenced},
+	})
+}
+
+// A stop fails on a remote node, and the fencing is delayed. Nobody cleans up, so the node must still be fenced.
+func TestFailedStopOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+	failsStop := editsService(`stop) rm -f "$file"`, `stop) rm -f "$file"; [ "$file" != active-node4 ] || exit 1`)
+	leaves := configures("location far svc -inf: node4")
+	noMigration := configures(explicitConnection + "meta allow-migrate=false")
+	delays := configures(strings.TrimSpace(fenceDevice) + " pcmk_delay_base=12s")
+	standby := runsTool("crm node standby node2")
+	killsController := func(c *cluster) { c.signalProcesses(2, "crmd", syscall.SIGKILL) }
+	runRemoteScenarios(t, map[string][]remoteStep{
+		"control":    {failsStop, breaksFencing, leaves, waits(6), repairsFencing, remoteIsFenced},
+		"restart":    {noMigration, failsStop, breaksFencing, leaves, standby, waits(6), repairsFencing, remoteIsFenced},
+		"drain":      {failsStop, breaksFencing, stopsRemote, killsRemote, startsRemote, waits(6), repairsFencing, remoteIsFenced},
+		"delay":      {noMigration, delays, failsStop, leaves, standby, remoteIsFenced},
+		"controller": {delays, failsStop, leaves, killsController, remoteIsFenced},
+		"holder":     {delays, failsStop, leaves, losesHolder, remoteIsFenced},
+	})
+}
+
+// A monitor with on-fail=fence fails on a remote node. The node must be fenced even if its connection is interrupted.
+func TestMonitorPolicyOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+	monitored := configures(service + " op monitor interval=1s on-fail=fence")
+	delays := configures(strings.TrimSpace(fenceDevice) + " pcmk_delay_base=12s")
+	crashes := func(c *cluster) { c.check(os.Remove(c.path("active-node4"))); c.pause(3 * time.Second) }
+	runRemoteScenarios(t, map[string][]remoteStep{
+		"control": {monitored, delays, crashes, remoteIsFenced},
+		"move":    {monitored, breaksFencing, crashes, runsTool("crm node standby node2"), waits(5), repairsFencing, remoteIsFenced},
+	})
+}
+
+// A stop with on-fail=block fails on a remote node. The service must not start elsewhere without a cleanup.
+func TestBlockOnRemoteNodeOutlastsItsConnection(t *testing.T) {
+	blocks := func(options string, events ...remoteStep) []remoteStep {
+		steps := []remoteStep{
+			configures(service + " op stop interval=0 on-fail=block\n" + explicitConnection + options),
+			editsService(`stop) rm -f "$file"`, `stop) rm -f "$file"; [ "$file" != active-node4 ] || exit 1`),
+			configures("location far svc -inf: node4"),
+		}
+		return append(append(steps, events...), waits(6), func(c *cluster) {
+			if nodes := c.activeNodes(); len(nodes) > 0 && c.fencings() == 0 {
+				c.t.Errorf("the blocked service was started on %v", nodes)
+			}
+		})
+	}
+	standby := runsTool("crm node standby node2")
+	runRemoteScenarios(t, map[string][]remoteStep{
+		"control": blocks("", standby),
+		"restart": blocks("meta allow-migrate=false", standby),
+		"daemon":  blocks("", stopsRemote, startsRemote),
+	})
+}
