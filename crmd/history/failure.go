@@ -55,6 +55,9 @@ func (r *Resource) copyOngoingFailure() []*etree.Element {
 	return []*etree.Element{moved}
 }
 
+// IsMonitorFailing reports whether the resource's last failure is also the latest result of a running monitor.
+func (r *Resource) IsMonitorFailing() bool { return len(r.copyOngoingFailure()) > 0 }
+
 // ClearFailures deletes the resource's failure records. If a monitor is still failing, its failure is kept in that
 // monitor's regular record. The method returns the records to write to the CIB and the IDs of those to delete.
 func (r *Resource) ClearFailures() (written []*etree.Element, deleted []string) {

@@ -191,8 +191,8 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	r.strays = l.dropUntrackedOn(r.machine, snap.Strays)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
-		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results)+len(snap.Strays) == 0 {
-			l.erase(r, "transient_attributes") // the remote node has rebooted, so its attributes are stale
+		if l.hasRebooted(r, snap) {
+			l.erase(r, "transient_attributes")
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
@@ -201,6 +201,16 @@ func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 		r.invoke(m)
 	}
 	r.waiting = nil
+}
+
+// hasRebooted reports whether the first snapshot after a start or migration of the connection shows that the remote node
+// has lost its state. After a migration, an empty snapshot shows that only if the node had a history.
+func (l *Node) hasRebooted(r *remote, snap lrmd.Snapshot) bool {
+	if len(r.held) == 0 || len(snap.Results)+len(snap.Strays) > 0 {
+		return false
+	}
+	action := r.held[0].Op.Action
+	return action == "start" || action == "migrate_from" && len(slices.Collect(document.All(l.NodeState(r.name), "lrm_rsc_op"))) > 0
 }
 
 // detachBeforeAction detaches from a remote node before its connection resource stops or migrates. This ensures that
@@ -380,7 +390,7 @@ func (l *Node) failConnection(name, why string) {
 	res := history.MadeUpFailure(name, conn.Agent, conn.Given, l.calls, l.Now.Wall.Add(time.Second), l.Cfg.NewID())
 	res.ExitReason = why
 	if op, ok := l.monitorOf(name); ok {
-		if document.Get(conn.Records[name+"_last_failure_0"], "transition-key") == op.UserData {
+		if conn.IsMonitorFailing() {
 			return // the monitor has reported the failure already
 		}
 		if call, _ := strconv.Atoi(document.Get(conn.Records[history.OpKey(name, op.Action, op.Interval)], "call-id")); call > 0 {

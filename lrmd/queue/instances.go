@@ -101,7 +101,9 @@ func (c *Core) needsSecondStop(e *entry, res lrmd.Result) bool {
 	return unapplied != nil && !maps.Equal(unapplied, lrmd.InstanceParams(e.op.Params))
 }
 
-func succeeded(res lrmd.Result) bool { return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK }
+func succeeded(res lrmd.Result) bool {
+	return res.Status == lrmd.StatusDone && res.ExitCode == outcome.OK
+}
 
 // opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
 // resource was last active with, and a second stop gets the parameters of the failed reload. The first run's duration
