@@ -25,7 +25,11 @@ func moveResource(verb string) handler {
 		id := args[0]
 		args, force := takeWord(args[1:], "force", "--force")
 		args, once := takeWord(args, "--once")
-		c, err := sh.loadCluster(ctx, false)
+		root, err := sh.loadLatestCIB(ctx)
+		if err != nil {
+			return err
+		}
+		c, err := status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: true, Sanitized: true})
 		if err != nil {
 			return err
 		}
@@ -37,7 +41,7 @@ func moveResource(verb string) handler {
 			return err
 		}
 		call, where := []string{"-Q", "-r", id, "--" + verb}, "away from its node"
-		if force || sh.force {
+		if force = force || sh.force; force {
 			call = append(call, "--force")
 		}
 		if node != "" {
@@ -51,7 +55,7 @@ func moveResource(verb string) handler {
 		}
 		var own []*etree.Element
 		if once {
-			if own, err = sh.constraintsOfMove(ctx, id, config.View(c.Root)); err != nil {
+			if own, err = sh.constraintsOfMove(ctx, move{verb, id, node, force}, config.View(c.Root)); err != nil {
 				return err
 			}
 		}
@@ -92,16 +96,37 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 	return node, lifetime, nil
 }
 
-// constraintsOfMove returns the constraints that a move of the given resource has just written. The last argument is
+// A move holds the arguments of a "move" or "ban" command. The node is "" if the command names none.
+type move struct {
+	verb, resource, node string
+	force                bool
+}
+
+// prefers reports whether the command writes the constraint with the given ID as its preference.
+func (m move) prefers(id string) bool {
+	return m.verb == "move" && m.node != "" && id == "cli-prefer-"+m.resource
+}
+
+// mayBan reports whether the command may write the ban with the given ID. Unless it bans a named node, it can ban only the
+// node that the resource runs on, which is not known here.
+func (m move) mayBan(id string) bool {
+	node, isBan := strings.CutPrefix(id, "cli-ban-"+m.resource+"-on-")
+	if m.verb == "ban" && m.node != "" {
+		return isBan && node == m.node
+	}
+	return isBan && (m.node == "" || m.force)
+}
+
+// constraintsOfMove returns the constraints that a move has just written. The last argument is
 // the configuration from before the move, which is used to exclude older bans.
-func (sh *shell) constraintsOfMove(ctx context.Context, id string, before *config.Config) ([]*etree.Element, error) {
+func (sh *shell) constraintsOfMove(ctx context.Context, m move, before *config.Config) ([]*etree.Element, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var own []*etree.Element
 	for _, o := range config.View(root).Objects() {
-		if o.ID == "cli-prefer-"+id || strings.HasPrefix(o.ID, "cli-ban-"+id+"-on-") && !before.Taken(o.ID) {
+		if m.prefers(o.ID) || m.mayBan(o.ID) && !before.Taken(o.ID) {
 			own = append(own, o.Element)
 		}
 	}

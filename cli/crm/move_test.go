@@ -6,6 +6,7 @@ package crm
 import (
 	"bytes"
 	"io"
+	"slices"
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
@@ -53,6 +54,23 @@ func TestMoveOnceRemovesOnlyItsOwnConstraints(t *testing.T) {
 		}
 		if !triggered || got != tc.want {
 			t.Errorf("after %q the constraints are %q, want %q:\n%s", tc.other, got, tc.want, &d.out)
+		}
+	}
+}
+
+// A temporary move must not remove a constraint that it cannot have written.
+func TestTemporaryMoveClaimsOnlyItsOwnConstraints(t *testing.T) {
+	prefer, banA, banB := "cli-prefer-web", "cli-ban-web-on-a", "cli-ban-web-on-b"
+	for m, want := range map[move][]string{
+		{"move", "web", "a", false}: {prefer},
+		{"move", "web", "a", true}:  {prefer, banA, banB},
+		{"move", "web", "", false}:  {banA, banB},
+		{"ban", "web", "a", true}:   {banA},
+		{"ban", "web", "", false}:   {banA, banB},
+	} {
+		got := slices.DeleteFunc([]string{prefer, banA, banB, "cli-ban-db-on-a"}, func(id string) bool { return !m.prefers(id) && !m.mayBan(id) })
+		if !slices.Equal(got, want) {
+			t.Errorf("%+v claims %q, want %q", m, got, want)
 		}
 	}
 }
