@@ -135,6 +135,22 @@ func (c *invocation) checkResourceExists(ctx context.Context) error {
 	return nil
 }
 
+// awaitLatestCIB waits until the local copy of the CIB has every acknowledged write.
+func (c *invocation) awaitLatestCIB(ctx context.Context) error {
+	if c.noCIB {
+		return nil
+	}
+	store, err := cibsource.Open(c.io)
+	if err == nil {
+		defer func() { _ = store.Close() }()
+		err = cibsource.Sync(ctx, store, "cibsecret")
+	}
+	if err != nil {
+		return cibsource.Failed("cibsecret: cannot read the configuration", err)
+	}
+	return nil
+}
+
 // configuredValue returns the parameter's value in the configuration, or "" if it is not set.
 func (c *invocation) configuredValue(ctx context.Context) string {
 	if c.noCIB {
@@ -170,6 +186,9 @@ func (c *invocation) set(ctx context.Context, given []string) error {
 		}
 		value = strings.TrimRight(line, "\r\n")
 	}
+	if err := c.awaitLatestCIB(ctx); err != nil {
+		return err
+	}
 	if now := c.configuredValue(ctx); now != "" && now != secret.Placeholder && now != value {
 		return exit.Errorf(exit.Config, "ERROR: resource %s already has a different value for parameter %s in the CIB; "+
 			"please delete it first", c.key.Resource, c.key.Param)
@@ -177,13 +196,14 @@ func (c *invocation) set(ctx context.Context, given []string) error {
 	return c.storeSecret(ctx, value)
 }
 
-// storeSecret stores a secret on all nodes, and then makes the configuration refer to the secret.
-func (c *invocation) storeSecret(ctx context.Context, value string) error {
+// storeSecret stores a secret on all nodes, and then makes the configuration refer to the secret. The options are
+// passed to crm_resource.
+func (c *invocation) storeSecret(ctx context.Context, value string, options ...string) error {
 	if err := c.store.Set(c.key, value); err != nil {
 		return exit.Errorf(exit.CantCreat, "ERROR: %w", err)
 	}
 	c.broadcast(ctx, update{Set: []item{{c.key, value}}})
-	return c.configure(ctx, "-p", c.key.Param, "-v", secret.Placeholder)
+	return c.configure(ctx, append(options, "-p", c.key.Param, "-v", secret.Placeholder)...)
 }
 
 func (c *invocation) get(ctx context.Context, show bool) error {
@@ -202,7 +222,11 @@ func (c *invocation) get(ctx context.Context, show bool) error {
 	return nil
 }
 
+// stash moves a value from the configuration into a secret. It fails if the value changes while the secret is copied.
 func (c *invocation) stash(ctx context.Context) error {
+	if err := c.awaitLatestCIB(ctx); err != nil {
+		return err
+	}
 	switch value := c.configuredValue(ctx); value {
 	case "":
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to stash for resource %s parameter %s", c.key.Resource, c.key.Param)
@@ -210,7 +234,7 @@ func (c *invocation) stash(ctx context.Context) error {
 		return exit.Errorf(exit.Exists, "ERROR: resource %s parameter %s already set as secret, nothing to stash",
 			c.key.Resource, c.key.Param)
 	default:
-		return c.storeSecret(ctx, value)
+		return c.storeSecret(ctx, value, "--if-value="+value)
 	}
 }
 

@@ -306,7 +306,7 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 		document.Set(set, "score", p.score)
 	}
 	document.Add(set, "nvpair", "id", id, "name", k.o.arg, "value", k.o.value)
-	if err := k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}); err != nil {
+	if err := k.writeValue(r, data); err != nil {
 		return err
 	}
 	k.printProgress("Set '%s' option: id=%s%s name=%s value=%s", r.XMLID(), id, made, k.o.arg, k.o.value)
@@ -320,6 +320,23 @@ func (c *attributeUpdate) setOn(r *status.Resource) error {
 	}
 	c.done = append(c.done, data)
 	return nil
+}
+
+// writeValue merges data into the resource's element. With --if-value, it fails unless the parameter has that value and the
+// configuration is still the one that was read.
+func (k *invocation) writeValue(r *status.Resource, data *etree.Element) error {
+	req := cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}
+	if k.o.ifValue == "" {
+		return k.write(req)
+	}
+	req.Section, req.XPath = "", fmt.Sprintf("/cib[@admin_epoch='%s' and @epoch='%s']/configuration/resources//%s[@id='%s']",
+		document.Get(k.root, "admin_epoch"), document.Get(k.root, "epoch"), data.Tag, r.XMLID())
+	if k.c.Params(r, k.n)[k.o.arg] == k.o.ifValue {
+		if err := k.write(req); exit.Of(err) != exit.NoSuch {
+			return err
+		}
+	}
+	return exit.Errorf(exit.Old, "the configuration of %s may have changed since %s was read; repeat the command", r.XMLID(), k.o.arg)
 }
 
 // deleteParameter deletes a value. It is not an error if the value does not exist.

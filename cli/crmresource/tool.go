@@ -64,6 +64,9 @@ type invocation struct {
 
 // options holds the parsed command line.
 type options struct {
+	// ifValue is the value that a parameter must still have for -p to replace it, or "". It is meant for cibsecret.
+	ifValue string
+
 	verb                              string
 	arg                               string // the verb's argument, if it takes one
 	resource, node, typ, value        string
@@ -193,6 +196,7 @@ func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.typ, "resource-type", "t", "", "XML `element` type of the resource (with -D)")
 	fs.StringVarP(&o.value, "parameter-value", "v", "", "`value` for -p")
 	fs.StringVar(&o.value, "property-value", "", "")
+	fs.StringVar(&o.ifValue, "if-value", "", "")
 	fs.BoolVarP(&o.meta, "meta", "m", false, "operate on meta attributes instead of parameters")
 	fs.BoolVarP(&o.utilization, "utilization", "z", false, "operate on utilization attributes instead of parameters")
 	fs.BoolVar(&o.element, "element", false, "operate on attributes of the resource's XML element instead of parameters")
@@ -215,7 +219,7 @@ func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.CountVarP(&o.verbose, "verbose", "V", "show what an agent prints")
 	fs.StringVar(&o.as, "output-as", "", "output format: text, xml")
 	fs.StringP("xml-file", "x", "", "")
-	for _, name := range []string{"list-cts", "set-property", "get-property", "host-uname", "property-value", "master", "xml-file"} {
+	for _, name := range []string{"list-cts", "set-property", "get-property", "host-uname", "property-value", "master", "xml-file", "if-value"} {
 		_ = fs.MarkHidden(name)
 	}
 }
