@@ -25,6 +25,10 @@ func (n *Node) Instance(id string) (lrmd.Instance, bool) {
 	return i, i.Known()
 }
 
+// ObserveInstance updates the resource's instance with a result that is not added to the history. The executor has made
+// the same change to its own record.
+func (n *Node) ObserveInstance(res lrmd.Result) { n.instances.Observe(res) }
+
 // ExpectArrival notes that a live migration to this node has been ordered. From now on, [Node.ActiveList] includes
 // the resource, although it has not been seen active here yet. Until it has, even a stop does not take it off that
 // list, because the migration can complete after the stop.

@@ -177,6 +177,7 @@ func (l *machine) record(res lrmd.Result) {
 		return
 	}
 	if res.Op.IsReload() && !l.history.Resource(res.Op.Resource).Probed() {
+		l.history.ObserveInstance(res)
 		l.discardReload(res.Op)
 		return
 	}

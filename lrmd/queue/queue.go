@@ -432,7 +432,7 @@ func (c *Core) start(now time.Duration, r *resource) {
 	c.lastRun++
 	e.phase, e.run, e.waited = running, c.lastRun, now-e.queuedAt
 	c.running[e.run] = e
-	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e)})
+	c.emit(Start{Run: e.run, CallID: e.call, Op: c.opToRun(e), Optional: e.firstRun != nil && e.op.Action == "stop"})
 }
 
 func (c *Core) arm(e *entry, due time.Duration) {

@@ -50,6 +50,9 @@ type Start struct {
 	Run    Run
 	CallID int
 	Op     lrmd.Op
+	// Optional is set if a failure of this run does not fail the operation. Such a run must not be handed over to the next
+	// executor, which would report its outcome as that of the operation.
+	Optional bool
 }
 
 // Kill instructs the caller to kill a running operation. The caller must still notify the

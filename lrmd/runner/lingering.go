@@ -11,8 +11,8 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/agents/exec"
-	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/lrmd/classes"
+	"github.com/quorate/quorate/lrmd/queue"
 )
 
 const (
@@ -74,9 +74,13 @@ func (e *Executor) endFailedMigrations(remnants []remnant) {
 }
 
 // subreaperFor returns the subreaper for an operation, or nil if the operation changes nothing.
-func (e *Executor) subreaperFor(op lrmd.Op) *agents.Subreaper {
+func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
+	op := run.Op
 	if len(changedBy(op)) == 0 {
 		return nil
+	}
+	if run.Optional {
+		op.Action = "second-" + op.Action // The next executor must not take this run for the operation itself.
 	}
 	s := &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
 		e.cfg.Log.Warn("a failed operation has left processes running; any that remain after the resource is stopped will be killed",

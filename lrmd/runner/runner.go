@@ -312,7 +312,7 @@ func (e *Executor) buildRequest(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s.Op),
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)}, Subreaper: e.subreaperFor(s),
 		Started: func(p agents.Process) {
 			e.post(func() {
 				changes := changedBy(s.Op)

@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// clusterWithReloadableList runs the resource "shares" on node3 with the given items. The ending is appended to its agent.
+func clusterWithReloadableList(t *testing.T, items, ending string) *cluster {
+	c := newHookedCluster(t, "")
+	c.write("ocf/test/list", 0o755, strings.NewReplacer("@DIR@", c.dir, "start)", "start | reload-agent)", "<parameters/><actions/>",
+		`<parameters><parameter name="items" reloadable="1"/></parameters><actions><action name="reload-agent"/></actions>`,
+	).Replace(listAgent)+ending+"\n")
+	c.loadConfig(1, "primitive shares ocf:test:list params items="+items+" op monitor interval=2s meta migration-threshold=1\n"+
+		"location home shares 100: node3\nlocation second shares 10: node1")
+	c.awaitCreation("a-node3")
+	c.awaitIdle(1)
+	return c
+}
+
+// A wrong parameter makes a reload fail. The stop succeeds, and the second stop fails because of the same parameter.
+// The node must not be fenced for that, even if its executor crashes during the second stop.
+func TestFailedSecondStopIsHarmlessAfterExecutorCrash(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "crash"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithReloadableList(t, "a", `case "$1 $node $OCF_RESKEY_items" in
+"reload-agent node3 a,wrong") exit 1 ;;
+"stop node3 a") touch stopped ;;
+"stop node3 a,wrong") sleep 8; exit 1 ;;
+esac`)
+			c.run(1, "crm_resource -r shares -p items -v a,wrong")
+			c.awaitCreation("stopped")
+			c.pause(2 * time.Second)
+			if disturb := handoverFaults[fault]; disturb != nil {
+				disturb(c)
+			}
+			c.awaitCreation("a-node1")
+			if c.fencings() > 0 {
+				t.Errorf("node3 was fenced although its stop has succeeded:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
+			}
+		})
+	}
+}
+
+// A resource is refreshed while a successful reload adds an item. The next stop must deactivate that item too.
+func TestStopUndoesReloadThatOverlappedARefresh(t *testing.T) {
+	withControl(t, func(t *testing.T, refreshes bool) {
+		c := clusterWithReloadableList(t, "a", `if [ "$1" = reload-agent ]; then sleep 4; fi`)
+		c.run(1, "crm_resource -r shares -p items -v a,b")
+		c.awaitCreation("b-node3")
+		if refreshes {
+			c.run(1, "crm_resource --refresh -r shares")
+		}
+		c.pause(6 * time.Second)
+		c.awaitIdle(1)
+		c.run(1, "crm_standby -N node3 -v on")
+		c.awaitCreation("b-node1")
+		c.awaitIdle(1)
+		if c.hasFile("b-node3") {
+			t.Errorf("the item b is active on node1 and node3:\n%s", c.run(1, "crm_mon -1f"))
+		}
+	})
+}
