@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The holder of a connection is put in standby while the remote node awaits its fencing. One fencing must be enough.
+func TestRemoteNodeIsFencedOnceIfItsHolderEntersStandby(t *testing.T) {
+	for title, cause := range map[string]func(*cluster){
+		"operator": func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "reboot"}) },
+		"failed stop": func(c *cluster) {
+			c.failures["r0 stop far"] = 1
+			c.modify("constraints", `<rsc_location id="ban" rsc="r0" node="far" score="-INFINITY"/>`)
+		},
+	} {
+		withControl(t, title, func(t *testing.T, standby bool) {
+			c := withEditedRemotes(t)
+			c.reboots = true
+			c.configure("resources", deviceParameter("pcmk_delay_base", "30s"))
+			holder := c.nodes[c.holderOf(c.remote("far"))]
+			c.noteFencingCause("far")
+			cause(c)
+			if c.runFor(10 * time.Second); standby {
+				c.setAttr(holder.name, "standby", "on")
+			}
+			if c.runFor(5 * time.Minute); c.fenced["far"] != 1 {
+				c.fatalf("the remote node was fenced %d times, want once", c.fenced["far"])
+			}
+		})
+	}
+}
