@@ -62,7 +62,8 @@ demo: build
 # real daemons follow, one package at a time. They bypass Go's test cache, because it does
 # not notice changes to the programs that these tests build.
 test:
-	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$')
+	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) $$($(GO) list ./... | grep -v -e /test/e2e -e '/test/faults$$' -e '/test/sim$$')
+	$(GO) test -vet=off -timeout $(TEST_TIMEOUT) -short ./test/sim
 	$(GO) test -vet=off -count=1 -p 1 -timeout $(TEST_TIMEOUT) ./test/e2e/... ./test/faults
 
 # test-full runs the longer suites, or those that SUITE names. A failed suite does not
@@ -80,7 +81,9 @@ suite-watchdog:
 suite-guests: build
 	test/e2e/guest-packages.sh $(BIN)/guests
 	QUORATE_QEMU='$(CURDIR)/$(BIN)/guests' QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 2 ./lrmd/reset
-UNIT_SAFETY_TESTS = \
+NODE_SAFETY_TESTS = \
+	TestMinorDisturbancesDoNotMoveService TestAllResourcesAreProbedAfterRestartInMaintenanceMode \
+	TestClusterRunsFromHeartbeatConfigFiles TestFencingWorksDuringUnfinishedUpgrade \
 	TestMoveSurvivesRestartsOfBothExecutors TestStopOutlastsExecutorUnderSystemd TestSlowMonitorsDoNotTimeEachOtherOut \
 	TestShutdownWithHealthyUnitsCausesNoFencing TestMachineShutdownKeepsTheOrderOfUnits \
 	TestUnitRunsOnceIfItsStopCommandIsSkipped TestUnitWithoutMainProcessRunsOnceIfItsStopFails \
@@ -93,8 +96,9 @@ UNIT_SAFETY_TESTS = \
 	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
-	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(UNIT_SAFETY_TESTS) | tr ' ' '|')"
+	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"
 suite-simulation:
+	$(LONG_TEST) ./test/sim
 	$(LONG_TEST) ./crmd/core -run Random -sim.seeds=2400
 	$(LONG_TEST) ./test/internal/stack -run RandomScenarios -seeds 5000
 	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500

@@ -71,8 +71,12 @@ func diskLab(t *testing.T, lag time.Duration) *conformance.Lab {
 // atEachPhase runs a scenario five times, with delays that are spread evenly from zero up to the
 // given period.
 func atEachPhase(t *testing.T, period time.Duration, scenario func(t *testing.T, delay time.Duration)) {
-	for i := range time.Duration(5) {
-		delay := period * i / 5
+	phases := time.Duration(5)
+	if testing.Short() {
+		phases = 1
+	}
+	for i := range phases {
+		delay := period * i / phases
 		t.Run(fmt.Sprint(delay), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { scenario(t, delay) }) })
 	}
 }

@@ -41,6 +41,7 @@ func useLastManStanding(t *testing.T, c *engine.Config, votes ...uint32) {
 // wait_for_all, which keeps restarted nodes from forming a second quorate partition. If any node has a different
 // number of votes, the configuration parser no longer turns wait_for_all on.
 func TestLastManStandingIsDisabledByUnevenVotes(t *testing.T) {
+	skipIfShort(t)
 	for name, tc := range map[string]struct {
 		first, reloaded []uint32
 		running         messaging.NodeID

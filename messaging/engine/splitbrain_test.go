@@ -161,6 +161,7 @@ func TestInterruptedSyncDoesNotLeaveTwoTieBreakers(t *testing.T) {
 // votes. The cluster first splits into {1, 2, 3} and {4, 5}. Just before the larger side lowers the expected votes,
 // node 3 switches sides.
 func TestMissedVoteReductionCausesNoSplitBrain(t *testing.T) {
+	skipIfShort(t)
 	t.Run("wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 1") })
 	t.Run("no wait_for_all", func(t *testing.T) { testMissedLowering(t, "wait_for_all: 0") })
 }
@@ -193,6 +194,7 @@ func testMissedLowering(t *testing.T, option string) {
 // has grown from expected_votes: 3 to seven nodes, and splits into groups of four and three. The test then shuts down
 // a node in the smaller group.
 func TestCleanShutdownDoesNotMakeMinorityQuorate(t *testing.T) {
+	skipIfShort(t)
 	withControl(t, func(t *testing.T, clean bool) {
 		l := votingLab(t, 7, "allow_downscale: 1\nexpected_votes: 3\nwait_for_all: 0", nil)
 		splitInto(l, side{1, 2, 3, 4}, side{5, 6, 7})
@@ -221,4 +223,13 @@ func TestClusterShrinksAndGrowsWithLastManStanding(t *testing.T) {
 			l.AwaitWhole()
 		}
 	})
+}
+
+// skipIfShort leaves a long test of the membership or quorum rules out of the short run, which uses the race detector.
+// The test still runs in make test.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("this test is too slow for -short")
+	}
 }

@@ -56,6 +56,7 @@ func attachSharedDisk(t *testing.T) func(*engine.Config) {
 // 1's local disk and restarts a node. The restart forces node 1 to save a new ring number, so node 1 is stuck and
 // cannot form a ring. Once its disk recovers, node 1 must get the vote again.
 func TestNodeThatCannotFormRingDoesNotBlockDeviceVote(t *testing.T) {
+	skipIfShort(t)
 	const diskDevice = "device {\nmodel: disk\ndisk {\npath: /disk\n}\n}"
 	for name, tc := range map[string]struct {
 		options string

@@ -114,6 +114,7 @@ func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 // Two nodes have no common version, and the third is compatible with both. As with a
 // broken link, the result is one stable ring of two nodes.
 func TestIncompatibleNodesNeverJoinTheSameRing(t *testing.T) {
+	skipIfShort(t)
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

@@ -149,6 +149,7 @@ func (p legacyPair) pullPublicCable() {
 }
 
 func TestClusterRunsFromHeartbeatConfigFiles(t *testing.T) {
+	requireSafetySuite(t)
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
 	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")

@@ -64,3 +64,12 @@ func resetLab(t *testing.T) *lab.Lab {
 	}
 	return sharedLab.lab
 }
+
+// requireSafetySuite skips a long test unless the safety suite is running. The Makefile must list the test in
+// NODE_SAFETY_TESTS.
+func requireSafetySuite(t *testing.T) {
+	t.Helper()
+	if os.Getenv("QUORATE_SAFETY") == "" {
+		t.Skip("run it with make test-full SUITE=safety")
+	}
+}

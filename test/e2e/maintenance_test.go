@@ -29,6 +29,7 @@ const maintained = `<resources>
 // TestAllResourcesAreProbedAfterRestartInMaintenanceMode restarts all daemons on all nodes while
 // resources are running. One resource is stopped manually while the daemons are down.
 func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
+	requireSafetySuite(t)
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")

@@ -122,6 +122,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 // run. The controllers then die and restart as the new release. The old executors cannot run fence
 // agents, so the new controllers must run the agents themselves, without root privileges.
 func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
+	requireSafetySuite(t)
 	old, present := installBuilds(t, release.First)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -28,8 +28,8 @@ var quickUnitTests = []string{
 // quickUnitTests or the safety suite is running.
 func clusterWithUnits(t *testing.T, files map[string]string) *cluster {
 	t.Helper()
-	if os.Getenv("QUORATE_SAFETY") == "" && !slices.Contains(quickUnitTests, t.Name()) {
-		t.Skip("set QUORATE_SAFETY to run this test")
+	if !slices.Contains(quickUnitTests, t.Name()) {
+		requireSafetySuite(t)
 	}
 	c := newCluster(t, 2, "two_node: 1")
 	for name, text := range files {
