@@ -33,7 +33,7 @@ func (l *Node) whyCauseEnded(run *wire.FenceRun) string {
 }
 
 // whyTargetEscaped returns a reason to cancel a later power device of a level if its target has rebooted and rejoined
-// during the delay. The DC recalls such an order too, but a later DC may not know of it.
+// since the order arrived. The DC recalls such an order too, but a later DC may not know of it.
 func (l *Node) whyTargetEscaped(d delayedRun) string {
 	run, anywhere := &d.action.Run, func(string) bool { return true }
 	if run.BootID != "" || run.Action == "on" || d.action.Device.Unfences || l.Fences.ClientAsks(run.Target, anywhere) {

@@ -97,13 +97,35 @@ const timerFenceDelay = "fence delay"
 // A delayedRun is a command to run a fence device that cannot start yet. It waits for a fencing delay to pass, or for
 // the other controllers to acknowledge an unfencing. The DC limits the number of such commands.
 type delayedRun struct {
-	action    step.RunFence
-	due       time.Duration
-	boot      string               // the target's boot ID when the order arrived
-	witnesses []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
+	action     step.RunFence
+	due        time.Duration
+	wasDue     bool                 // [delayedRun.postponeIfLate] has seen the end of the delay
+	hasExpired bool                 // a pause of this controller has used up the order's timeout
+	boot       string               // the target's boot ID when the order arrived
+	witnesses  []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
 }
 
 func (d delayedRun) unfences() bool { return d.action.Device.Unfences && d.action.Run.Action == "on" }
+
+const (
+	// maxLateness is how late a controller may notice the end of a fencing delay without assuming that it was paused.
+	maxLateness = 500 * time.Millisecond
+	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
+	catchUpTime = 2 * time.Second
+)
+
+// postponeIfLate extends a fencing delay once if the controller was paused when it ended. The events that make the order
+// obsolete may still be queued. The lost time is taken from the agent's timeout, because the DC's timer has kept running.
+func (d *delayedRun) postponeIfLate(now time.Duration) {
+	if d.wasDue || now < d.due {
+		return
+	}
+	d.wasDue = true
+	if run := &d.action.Run; now-d.due > maxLateness && run.Action != "on" {
+		run.Timeout -= now + catchUpTime - d.due
+		d.due, d.hasExpired = now+catchUpTime, run.Timeout <= 0
+	}
+}
 
 // runDelayed starts the fence devices that are due, and withdraws the orders that are no
 // longer needed. The delay is handled here and not in crmd/engine, so that an order can be
@@ -112,8 +134,12 @@ func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	var wakeups []time.Duration
 	for _, d := range l.delayed {
+		d.postponeIfLate(l.Now.Mono)
 		run := &d.action.Run
 		why := cmp.Or(l.whyObsolete(run, d.action.Device), l.whyTargetEscaped(d))
+		if why == "" && d.hasExpired {
+			why = "the controller of " + l.name + " was paused until the order had timed out"
+		}
 		if why == "" && d.unfences() {
 			why = l.whyNotUnfence(d)
 		}
@@ -141,7 +167,7 @@ func (l *Node) runDelayed() {
 				// The other nodes may count the timeout from when they acknowledged the order.
 				run.Timeout -= l.Now.Mono - d.due
 			} else if run.Action != "on" {
-				l.running[run.ID] = d.action
+				l.running[run.ID] = d
 			}
 			run.Delay = 0
 			l.beginRegistration(d.action)
@@ -156,7 +182,8 @@ func (l *Node) runDelayed() {
 
 // RecheckFence returns an error if a fencing order has become invalid since this node began to execute it.
 func (l *Node) RecheckFence(a step.RunFence) error {
-	if why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyReconfigured(a), l.whyMissedChange(&a.Run)); why != "" {
+	why := cmp.Or(l.whyObsolete(&a.Run, a.Device), l.whyTargetEscaped(l.running[a.Run.ID]), l.whyReconfigured(a), l.whyMissedChange(&a.Run))
+	if why != "" {
 		return &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)}
 	}
 	return l.checkKeyOfRun(a)
@@ -268,7 +295,7 @@ func (l *Node) runDeferred() {
 
 // FenceRan sends the result of running a device to the group.
 func (l *Node) FenceRan(id, op string, err error) {
-	ran, a := &wire.FenceRan{ID: id, Op: op}, l.running[id]
+	ran, a := &wire.FenceRan{ID: id, Op: op}, l.running[id].action
 	delete(l.running, id)
 	l.endRegistration(id, err)
 	if err == nil && a.Device.Unfences {

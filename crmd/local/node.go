@@ -30,7 +30,7 @@ type Node struct {
 
 	early    []deferredRun
 	delayed  []delayedRun
-	running  map[string]step.RunFence // the fence agents that are switching or cutting a node off, by run ID
+	running  map[string]delayedRun // the fence agents that are switching or cutting a node off, by run ID
 	access   accessCheck
 	keys     diskKeys
 	prover   deviceChecker
@@ -65,7 +65,7 @@ type Node struct {
 
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]step.RunFence{}}
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]delayedRun{}}
 	l.handovers = map[string]handover{}
 	l.keys.pending = map[string]diskkeys.Use{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}

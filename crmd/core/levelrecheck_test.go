@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The last check before a fence agent starts must notice that the target has rebooted and rejoined. It must do so for
+// every power device of a level, and without a recall from the DC, which a slow scheduler delays here.
+func TestRecheckRefusesLaterDeviceAfterTargetHasRebooted(t *testing.T) {
+	withControl(t, "second device", func(t *testing.T, hasFirst bool) {
+		c := levelCluster(t, harmlessAgent, hasFirst)
+		target := c.nodes[(c.dc().i+1)%3]
+		isSwitch := func(r step.RunFence) bool { return r.Device.ID == "fence" }
+		c.deadDevice, c.fenceRuns = "fence", nil
+		c.crash(target.i)
+		c.waitFor("the order", time.Minute, func() bool { return slices.ContainsFunc(c.fenceRuns, isSwitch) })
+		run := c.fenceRuns[slices.IndexFunc(c.fenceRuns, isSwitch)]
+		runner := c.nodes[slices.IndexFunc(c.nodes, func(n *simNode) bool { return n.id == run.Run.To })]
+		c.schedulerDelay = 10 * time.Second
+		c.boot(target.i)
+		c.waitFor("the join", 8*time.Second, c.allJoined)
+		if runner.core.RecheckFence(run) == nil {
+			t.Errorf("%s may still start the agent against the new boot of %s", runner.name, target.name)
+		}
+	})
+}
