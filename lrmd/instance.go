@@ -28,9 +28,9 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
-	// Unapplied holds the parameters of a reload that has failed or was interrupted. Some of them may be in effect, so a
-	// stop must undo them too.
-	Unapplied map[string]string `json:",omitempty"`
+	// Reloaded holds the parameters of the last reload, which a stop must undo too. They can differ from those of the stop
+	// if the reload has failed, or if the stop was ordered before the reload ended.
+	Reloaded map[string]string `json:",omitempty"`
 }
 
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
@@ -117,20 +117,32 @@ func (m Instances) Observe(res Result) {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
 	case res.ShowsActive() && op.Params[keepsParams] != "" && i.Agent == op.Agent && !i.Failed:
 	case res.ShowsActive():
-		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params)}
+		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params), Reloaded: i.reloadedAfter(op)}
 	case res.Status == StatusPending:
 	case showsStopped(res):
 		delete(m, op.Resource)
 	default:
 		i.Resource = op.Resource
 		if op.IsReload() && i.Agent == op.Agent && !res.isRefusal() {
-			i.Unapplied = InstanceParams(op.Params)
+			i.Reloaded = InstanceParams(op.Params)
 		}
 		if op.Action == "stop" && !res.Lost || op.Action == "monitor" && (done || !i.Known() && !res.Lost) {
 			i.Failed = true
 		}
 		m[op.Resource] = i
 	}
+}
+
+// reloadedAfter returns the value of the Reloaded field after an operation has shown that the resource is active. A probe
+// cannot show that a failed reload has had no effect, so it keeps that reload's parameters.
+func (i Instance) reloadedAfter(op Op) map[string]string {
+	switch {
+	case op.IsReload():
+		return InstanceParams(op.Params)
+	case op.Action == "monitor" && op.Agent == i.Agent && !maps.Equal(i.Reloaded, i.Params):
+		return i.Reloaded
+	}
+	return nil
 }
 
 // ShowsActive reports whether this result means that the resource may be running with the operation's parameters.
@@ -170,7 +182,7 @@ func (op Op) IsReload() bool { return op.Action == "reload" || op.Action == "rel
 
 // LongestRun returns how long to allow for the result of a one-shot operation that is not queued. A stop or demotion gets
 // its timeout twice, because the executor repeats it after its own restart, after it has killed leftover processes, or to
-// undo a failed reload.
+// undo a reload.
 func (op Op) LongestRun() time.Duration {
 	if op.Action == "stop" || op.Action == "demote" {
 		return op.StartDelay + 2*op.Timeout

@@ -92,13 +92,13 @@ func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
 }
 
-// needsSecondStop reports whether a successful stop must be repeated with the parameters of a failed reload.
+// needsSecondStop reports whether a successful stop must be repeated with the parameters of the last reload.
 func (c *Core) needsSecondStop(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "stop" || e.recurs() || e.firstRun != nil || !succeeded(res) {
 		return false
 	}
-	unapplied := c.instances[e.op.Resource].Unapplied
-	return unapplied != nil && !maps.Equal(unapplied, lrmd.InstanceParams(e.op.Params))
+	reloaded := c.instances[e.op.Resource].Reloaded
+	return reloaded != nil && !maps.Equal(reloaded, lrmd.InstanceParams(e.op.Params))
 }
 
 func succeeded(res lrmd.Result) bool {
@@ -106,7 +106,7 @@ func succeeded(res lrmd.Result) bool {
 }
 
 // opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
-// resource was last active with, and a second stop gets the parameters of the failed reload. The first run's duration
+// resource was last active with, and a second stop gets the parameters of the last reload. The first run's duration
 // is subtracted from the timeout of both.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
@@ -114,7 +114,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 	}
 	i := c.instances[e.op.Resource]
 	if e.op.Action == "stop" {
-		i.Params = i.Unapplied
+		i.Params = i.Reloaded
 	}
 	op := i.Apply(e.op)
 	op.Timeout = max(op.Timeout-e.firstRun.Ran, min(op.Timeout, minSecondRun))
@@ -123,7 +123,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 
 // chooseResult returns the result to report for an operation, given the result of its last run.
 //
-// A failure of a second stop is only noted in the exit reason. The reload has probably failed because its parameters are
+// A failure of a second stop is only noted in the exit reason. A reload usually fails because its parameters are
 // wrong, and then the stop fails with them too. A mistake in a parameter must not get the node fenced.
 func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
@@ -135,7 +135,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	stop := *e.firstRun
 	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
 	if !succeeded(res) {
-		stop.ExitReason = "the resource has stopped, but a second stop with the parameters of its failed reload has failed: " +
+		stop.ExitReason = "the resource has stopped, but a second stop with the parameters of its last reload has failed: " +
 			cmp.Or(res.ExitReason, res.ExitCode.Word())
 	}
 	return stop

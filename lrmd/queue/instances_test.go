@@ -191,21 +191,27 @@ func TestMarkedProbeKeepsParametersOfStart(t *testing.T) {
 	}
 }
 
-func TestStopIsRepeatedWithParametersOfFailedReload(t *testing.T) {
+func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {
 	for _, test := range []struct {
 		name               string
 		reload, stop, undo lrmd.ExitCode
+		isProbed           bool
 		wantDevices        string
 	}{
 		{name: "failed reload", reload: 1, wantDevices: "old new"},
 		{name: "failed second stop", reload: 1, undo: 1, wantDevices: "old new"},
 		{name: "failed first stop", reload: 1, stop: 1, wantDevices: "old"},
+		{name: "failed reload and a probe", reload: 1, isProbed: true, wantDevices: "old new"},
+		{name: "stop ordered during a successful reload", wantDevices: "old new"},
 		{name: "refused reload", reload: 6, wantDevices: "old"},
 	} {
 		c := New(DefaultConfig(1))
 		runToEnd(t, c, operation("start", "old"), 0)
 		runToEnd(t, c, operation("reload-agent", "new"), test.reload)
 		c = restarted(c.Left())
+		if test.isProbed {
+			runToEnd(t, c, operation("monitor", "old"), 0)
+		}
 		_, out, _ := c.Submit(0, operation("stop", "old"))
 		var devices []string
 		var reports []lrmd.Result

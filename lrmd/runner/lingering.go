@@ -5,6 +5,7 @@ package runner
 
 import (
 	"context"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -79,9 +80,6 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 	if len(changedBy(op)) == 0 {
 		return nil
 	}
-	if run.Optional {
-		op.Action = "second-" + op.Action // The next executor must not take this run for the operation itself.
-	}
 	s := &agents.Subreaper{Mark: e.nodeMark, Resource: op.Resource, Action: op.Action, Lingers: func(p agents.Process) {
 		e.cfg.Log.Warn("a failed operation has left processes running; any that remain after the resource is stopped will be killed",
 			"resource", op.Resource, "action", op.Action, "parent_pid", p.PID)
@@ -89,6 +87,11 @@ func (e *Executor) subreaperFor(run queue.Start) *agents.Subreaper {
 	}}
 	if outlastsExecutor(op.Action) {
 		s.Handover = e.handoverFile(op.Resource)
+	}
+	if run.Optional {
+		// The next executor waits for this run, but never uses its outcome.
+		s.Handover += "-optional"
+		_ = os.Remove(s.Handover) // The file exists only if an earlier run has outlasted its executor.
 	}
 	return s
 }

@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"testing"
+	"time"
+)
+
+// A reload activates the item b and then fails. The administrator restores the earlier value and cleans up while the
+// stop is waiting for a dependent resource. A later stop must still deactivate the item b.
+func TestStopUndoesFailedReloadAfterCleanup(t *testing.T) {
+	withControl(t, func(t *testing.T, cleansUp bool) {
+		c := clusterWithReloadableList(t, "a", `if [ "$1 $node" = "reload-agent node3" ]; then exit 1; fi`)
+		c.loadConfig(1, hookedService+"\nlocation apart svc 100: node2\norder first Mandatory: shares svc")
+		c.awaitService(2)
+		c.awaitIdle(1)
+		c.write("hook-stop-node2", 0o644, awaitResume)
+		c.run(1, "crm_resource -r shares -p items -v a,b")
+		c.awaitCreation("ran-stop-node2")
+		c.run(1, "crm_resource -r shares -p items -v a")
+		if cleansUp {
+			c.run(1, "crm_resource --cleanup -r shares")
+		}
+		c.pause(5 * time.Second)
+		c.write("resume", 0o644, "")
+		c.checkNoItemIsLeftOnNode3("shares")
+	})
+}
+
+// The executor crashes during the second stop after a failed reload. The agent reports success at once if it finds that
+// the removal of the item b has begun, so the first run must be allowed to finish.
+func TestSecondStopFinishesAfterExecutorCrash(t *testing.T) {
+	withControl(t, func(t *testing.T, crashes bool) {
+		c := clusterWithReloadableList(t, "a", `case "$1 $node $OCF_RESKEY_items" in
+"reload-agent node3 a,b") touch b-mounted; exit 1 ;;
+"stop node3 a,b") if mkdir removing; then sleep 6; rm b-mounted; fi 2>/dev/null ;;
+esac`)
+		c.run(1, "crm_resource -r shares -p items -v a,b")
+		c.awaitCreation("removing")
+		if crashes {
+			handoverFaults["crash"](c)
+		}
+		c.awaitCreation("b-node1")
+		c.awaitIdle(1)
+		if c.hasFile("b-mounted") {
+			t.Errorf("the item b is active on node1 and node3:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
+		}
+	})
+}
+
+// Fencing is disabled, and a network outage takes quorum from all nodes while a successful reload adds the item b. Node3
+// queues a stop behind the reload, and that stop must deactivate the new item too. In the control, the network fails after
+// the reload has ended. The service starts again only after node3 has stopped it.
+func TestStopAfterQuorumLossUndoesRunningReload(t *testing.T) {
+	withControl(t, func(t *testing.T, overlaps bool) {
+		c := clusterWithReloadableList(t, "a", `case "$1 $node" in
+"reload-agent node3") `+awaitResume+` ;;
+"stop node3") sleep 2; touch stopped ;;
+esac`)
+		c.loadConfig(1, "op_defaults timeout=60s\nproperty stonith-enabled=false\n"+
+			"rsc_defaults resource-stickiness=100\nlocation home shares 5: node3")
+		c.awaitIdle(1)
+		c.run(1, "crm_resource -r shares -p items -v a,b")
+		c.awaitCreation("b-node3")
+		if !overlaps {
+			c.write("resume", 0o644, "")
+			c.awaitIdle(1)
+		}
+		c.splitAll()
+		c.pause(2 * time.Second)
+		c.write("resume", 0o644, "")
+		c.awaitCreation("stopped")
+		c.mergeAll()
+		c.awaitCreation("b-node1")
+		c.awaitIdle(1)
+		if c.hasFile("b-node3") {
+			t.Errorf("the item b is active on node1 and node3:\n%s\n%s", c.read("list.log"), c.run(1, "crm_mon -1f"))
+		}
+	})
+}
