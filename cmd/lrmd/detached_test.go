@@ -173,9 +173,10 @@ func TestHarmlessDetachedProcessesAreNotKilled(t *testing.T) {
 			n, call := detach(t, action, then, 2*time.Second)
 			n.result(call)
 			path, _ := n.fifo()
+			// The reload reports an invalid parameter, so that no further stop runs with its parameters.
 			n.result(n.execute(lrmd.Op{
 				Resource: "db", Action: "reload", Timeout: time.Minute,
-				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 1"},
+				Params: map[string]string{"dir": n.root, "fifo": path, "in": "reload", "then": "exit 2"},
 			}))
 			n.expect("stop", 0, "stop alive", "stop gone") // the stop must kill the process that the failed reload left
 			if died(n.detached, 0) {
