@@ -112,17 +112,20 @@ const (
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
+	// spareTime is how late an agent may start and still get its whole timeout. The DC waits a little longer than that
+	// for a late answer.
+	spareTime = 4 * time.Second
 )
 
 // postponeIfLate extends a fencing delay once if the controller was paused when it ended. The events that make the order
-// obsolete may still be queued. The lost time is taken from the agent's timeout, because the DC's timer has kept running.
+// obsolete may still be queued. A long pause shortens the agent's timeout, because the DC's timer has kept running.
 func (d *delayedRun) postponeIfLate(now time.Duration) {
 	if d.wasDue || now < d.due {
 		return
 	}
 	d.wasDue = true
 	if run := &d.action.Run; now-d.due > maxLateness && run.Action != "on" {
-		run.Timeout -= now + catchUpTime - d.due
+		run.Timeout -= max(now+catchUpTime-d.due-spareTime, 0)
 		d.due, d.hasExpired = now+catchUpTime, run.Timeout <= 0
 	}
 }
