@@ -66,7 +66,7 @@ func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 	if r == nil || !r.managed || !isProbe || !res.ShowsActive() {
 		return false
 	}
-	// An older executor replaces r.Started with the parameters of an earlier probe, and then only the record knows better.
+	// A record that already carries the digests of the start always passes them on, because they may demand a restart.
 	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
