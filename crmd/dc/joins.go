@@ -77,6 +77,7 @@ type joinWriter interface {
 	writeStatus(what string, nodeState *etree.Element)
 	removeEntries(what, path string, then func(cib.Version, error))
 	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
+	replaceIfUnchanged(what, path string, e *etree.Element, then func(cib.Version, error))
 }
 
 func newJoins(c *view.Cluster, onOffer func()) *joins {

@@ -36,11 +36,7 @@ func (s *nodeStates) correctNodeIDs() bool {
 		return false
 	}
 	s.Log(step.Warn, "correcting node entries in the CIB whose IDs or names differ from those in the ring")
-	s.writer.write("node IDs", cib.Request{
-		Op:    cib.OpReplace,
-		XPath: fmt.Sprintf("/cib[@admin_epoch=%d and @epoch=%d]/configuration/nodes", s.Version.AdminEpoch, s.Version.Epoch),
-		Data:  document.Compact(withNodeIDs(section, known)),
-	})
+	s.writer.replaceIfUnchanged("node IDs", "/configuration/nodes", withNodeIDs(section, known), func(cib.Version, error) {})
 	return true
 }
 

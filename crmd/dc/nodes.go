@@ -36,7 +36,7 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 		own = document.Clone(former)
 		document.Set(own, "id", n.UUID())
 		document.Set(own, "uname", n.Name)
-		j.writer.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.add())
+		j.writer.replaceIfUnchanged("id of "+n.Name, xpath, own, b.add())
 	}
 	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
 		if j.Runs(document.ID(former)) {

@@ -54,6 +54,7 @@ type stateWriter interface {
 	deleteStatus(uuid, xpath string, then func(error))
 	eraseHistory(uuid string, then func(error))
 	write(what string, req cib.Request)
+	replaceIfUnchanged(what, path string, e *etree.Element, then func(cib.Version, error))
 	writeStatus(what string, nodeState *etree.Element)
 	removeEntries(what, path string, then func(cib.Version, error))
 	repeatAttrs()

@@ -5,11 +5,15 @@ package dc
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -38,6 +42,19 @@ func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version
 		if then != nil {
 			then(v, err)
 		}
+	}
+}
+
+// replaceIfUnchanged replaces the configuration element that a path below the CIB's root selects. The write fails if the
+// configuration has changed since the local copy was read, because it could otherwise undo that change.
+func (w *writer) replaceIfUnchanged(what, path string, e *etree.Element, then func(cib.Version, error)) {
+	root := fmt.Sprintf("/cib[@admin_epoch=%d and @epoch=%d]", w.Version.AdminEpoch, w.Version.Epoch)
+	req := cib.Request{Op: cib.OpReplace, XPath: root + path, Data: document.Compact(e)}
+	w.inFlight[w.emitWrite(req)] = func(v cib.Version, err error) {
+		if err != nil && !view.NoSuch(err) {
+			w.retryLater(what, err)
+		}
+		then(v, err)
 	}
 }
 
