@@ -310,7 +310,7 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 			e.cfg.Log.Warn("cannot watch the executor; retrying", "error", err.Error())
 			e.post(step.LRMLost{})
 		}
-		if !e.sleepBackoff(ctx, attempt) {
+		if !e.awaitExecutor(ctx, attempt) {
 			return
 		}
 	}

@@ -24,3 +24,12 @@ func (e *Engine) awaitMessaging(ctx context.Context, attempt int) bool {
 	}
 	return e.sleepBackoff(ctx, attempt-messagingPolls)
 }
+
+// awaitExecutor sleeps before the given attempt to reach the local executor. It returns false if ctx is done first.
+//
+// The backoff grows to only 200 ms. An outage counts until the controller has reconnected, so a longer delay could get
+// the node fenced although its executor was back in time.
+func (e *Engine) awaitExecutor(ctx context.Context, attempt int) bool {
+	const doublings = 2
+	return e.sleepBackoff(ctx, min(attempt, doublings))
+}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/internal/clock"
+	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -58,6 +59,34 @@ func TestControllerReconnectsPromptlyAfterMessagingRestarts(t *testing.T) {
 						t.Errorf("after an absence of %v, the controller reconnected %v late", absence, late)
 					}
 				})
+			}
+		})
+	}
+}
+
+// An absentExecutor refuses all watches in the same way as an absentBus.
+type absentExecutor struct {
+	lrmd.Executor
+	absence *absentBus
+}
+
+func (x absentExecutor) Watch(context.Context) (lrmd.Watch, error) { return nil, x.absence.refuse() }
+
+// The outage of an executor counts until the controller has reconnected. A late reconnection could therefore get a node
+// fenced although its executor was back in time.
+func TestControllerReconnectsPromptlyAfterExecutorRestarts(t *testing.T) {
+	for length := 10 * time.Millisecond; length < 30*time.Second; length += 730 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			absence := &absentBus{back: time.Now().Add(length), called: make(chan time.Time, 1)}
+			e := New(Config{
+				Core:  view.DefaultConfig(1, "node1", func() string { return "id" }),
+				Exec:  absentExecutor{absence: absence},
+				Clock: clock.Runtime(),
+				Log:   slog.New(slog.DiscardHandler),
+			})
+			go e.watchExecutor(t.Context())
+			if late := (<-absence.called).Sub(absence.back); late > 250*time.Millisecond {
+				t.Errorf("after an absence of %v, the controller reconnected %v late", length, late)
 			}
 		})
 	}
