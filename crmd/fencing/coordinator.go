@@ -14,9 +14,9 @@ import (
 // The limits of the coordinator.
 const (
 	maxOps = 256
-	// answerGrace is how long the coordinator keeps waiting for a device's answer after the
+	// AnswerGrace is how long the coordinator keeps waiting for a device's answer after the
 	// device's timeout.
-	answerGrace = 5 * time.Second
+	AnswerGrace = 5 * time.Second
 )
 
 // Controller is the prefix of the client name in requests that the cluster makes itself.
@@ -349,7 +349,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	if !o.req.NoDelay {
 		r.DelayBase, r.DelayLimit = o.delayOf(m.now, device, st.action)
 	}
-	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
+	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+AnswerGrace)
 	if r.Action == "on" {
 		// Record the "on" now, because a fencing may be requested before the group delivers this run to the log.
 		c.log.noteOpenRun(m.now, openRun{r.ID, r.Device.ID, r.Target, true, o.deadline - m.now, o.deadline})

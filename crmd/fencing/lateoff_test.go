@@ -32,7 +32,7 @@ func TestUnfencingWaitsForFencingAgentOnLostNode(t *testing.T) {
 		if answers {
 			log.Ended(Answer{ID: "dc.1", Op: "off", OK: true})
 		} else {
-			now = time.Minute + answerGrace
+			now = time.Minute + AnswerGrace
 		}
 		if out := s.c.Tick(now+recheckInterval, wall, runners); len(out.Runs) != 1 {
 			t.Errorf("got the runs %+v after the agent has ended, want the unfencing", out.Runs)

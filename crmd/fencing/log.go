@@ -153,7 +153,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
 	}
-	lasts := a.Delay + a.Timeout + answerGrace
+	lasts := a.Delay + a.Timeout + AnswerGrace
 	overdue := now + lasts
 	l.noteOpenRun(now, openRun{a.ID, a.Device, a.Target, a.Action == "on", lasts, overdue})
 	if a.Action == "on" {

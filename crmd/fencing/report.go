@@ -109,7 +109,7 @@ func (l *Log) Reported(now time.Duration, node string, runs []RunReport) {
 	l.dropReports(node)
 	for _, r := range runs {
 		if r.BootID != "" {
-			l.reported = append(l.reported, reportedRun{RunReport: r, node: node, until: now + r.Left + answerGrace})
+			l.reported = append(l.reported, reportedRun{RunReport: r, node: node, until: now + r.Left + AnswerGrace})
 		}
 	}
 	for i := range l.attempts {

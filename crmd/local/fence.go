@@ -112,9 +112,9 @@ const (
 	maxLateness = 500 * time.Millisecond
 	// catchUpTime is how long a controller that was paused reads its queued events before it starts a fence agent.
 	catchUpTime = 2 * time.Second
-	// spareTime is how late an agent may start and still get its whole timeout. The DC waits a little longer than that
-	// for a late answer.
-	spareTime = 4 * time.Second
+	// spareTime is how late an agent may start and still get its whole timeout. It leaves a second for the answer to
+	// reach the DC.
+	spareTime = fencing.AnswerGrace - time.Second
 )
 
 // postponeIfLate extends a fencing delay once if the controller was paused when it ended. The events that make the order
