@@ -251,7 +251,6 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 		if now < d.feedUntil {
 			free++
 		}
-		healthy = healthy && !errors.Is(d.fault, errStale)
 	}
 	enough := free+Majority(len(w.disks)) > len(w.disks)
 	if !w.started && enough && now >= w.began+w.Delay() {
