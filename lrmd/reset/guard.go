@@ -234,6 +234,7 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 		exit()
 		return func() {}, err
 	}
+	g.vacateFormerSlots(ctx)
 	return func() {
 		unwatch()
 		exit()

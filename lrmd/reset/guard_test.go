@@ -55,6 +55,10 @@ func (m *machine) must(errs ...error) {
 }
 
 func (m *machine) start() error {
+	return m.startWith(sbd.Variables{"SBD_DEVICE": m.disk() + m.moreDisks, "SBD_OPTS": "-n one"})
+}
+
+func (m *machine) startWith(v sbd.Variables) error {
 	m.Guard = &Guard{
 		Paths: m.tree, Clock: m.boot, Log: slog.New(slog.DiscardHandler),
 		Watchdog: func(timeout time.Duration) (string, error) {
@@ -68,7 +72,7 @@ func (m *machine) start() error {
 			return nil
 		},
 	}
-	stop, err := m.Watch(m.t.Context(), sbd.Variables{"SBD_DEVICE": m.disk() + m.moreDisks, "SBD_OPTS": "-n one"}, func(string) {})
+	stop, err := m.Watch(m.t.Context(), v, func(string) {})
 	if err == nil {
 		m.stop = stop
 	}

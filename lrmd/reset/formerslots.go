@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package reset
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/agents/sbd/disks"
+	"github.com/quorate/quorate/internal/atomicfile"
+)
+
+// This file frees the SBD slots that a node stops watching when its host name or its SBD settings change. The node
+// announces such a change in the CIB, but a peer that was down can get quorum before it learns of it. A poison pill in
+// the former slot would then count as delivered while the node keeps running.
+
+// slotsFile records the SBD slots that this node has last watched. It outlasts a reboot, and only root can change it.
+const slotsFile = "/var/lib/corosync/sbd-slots.json"
+
+// watchedSlots describes the slots of one node, which have the same name on all of its disks.
+type watchedSlots struct {
+	Name    string
+	Devices []string
+}
+
+// devicesNotIn returns the devices on which s has a slot that is not among the other slots.
+func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
+	return slices.DeleteFunc(slices.Clone(s.Devices), func(device string) bool {
+		return strings.EqualFold(s.Name, other.Name) && slices.Contains(other.Devices, device)
+	})
+}
+
+// vacateFormerSlots frees the slots that this node no longer watches, and records the ones that it watches now. Call it
+// once the current disks are available, and before the node may run resources.
+//
+// Errors are only logged, because a node must be able to start after a broken disk has been replaced.
+func (g *Guard) vacateFormerSlots(ctx context.Context) {
+	if g.isSBDRunning() {
+		return // The sbd daemon may have taken over the slots.
+	}
+	g.mu.Lock()
+	current := watchedSlots{Name: g.settings.Node, Devices: g.settings.Devices}
+	g.mu.Unlock()
+	path := g.Paths.Abs(slotsFile)
+	former, err := readSlots(path)
+	if err != nil {
+		g.Log.Error("cannot read which SBD slots this node has watched before", "file", path, "error", err.Error())
+	}
+	abandoned := former.devicesNotIn(current)
+	if len(abandoned) > 0 {
+		g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
+		if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
+			g.Log.Error("cannot free a former SBD slot, so a poison pill there would count as delivered; "+
+				"make sure that no other node still uses that disk", "slot", former.Name, "error", err.Error())
+		}
+	}
+	isUnchanged := err == nil && len(abandoned) == 0 && len(current.devicesNotIn(former)) == 0
+	if isUnchanged || ctx.Err() != nil {
+		return
+	}
+	if err := writeSlots(path, current); err != nil {
+		g.Log.Error("cannot record which SBD slots this node watches", "file", path, "error", err.Error())
+	}
+}
+
+// readSlots returns the slots that a file records, or none if the file does not exist.
+func readSlots(path string) (watchedSlots, error) {
+	var s watchedSlots
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &s)
+	}
+	return s, err
+}
+
+func writeSlots(path string, s watchedSlots) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(s) // cannot fail for strings
+	return atomicfile.WriteFile(path, text, 0o600)
+}
