@@ -223,6 +223,7 @@ func (r *rsc) forceRestart(task string, interval uint, n *node) {
 // reload schedules a reload, which applies new parameters without restarting the resource.
 func (r *rsc) reload(n *node) {
 	if !r.Is(status.Managed) || r.Is(status.Failed) {
+		r.mark(redefined)
 		return
 	}
 	if r.Is(status.StartPending) {
@@ -232,9 +233,14 @@ func (r *rsc) reload(n *node) {
 	r.mark(reloading)
 	a := r.taskAction(taskReload, n, false)
 	a.setReason("resource definition change", false)
-	for _, task := range []string{taskStop, taskDemote} {
-		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(task), rel: relOrdered | relThenCancelsFirst})
+	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: relOrdered | relThenCancelsFirst})
+	// Pacemaker also lets a demotion cancel the reload. The instance then keeps running with its old parameters, and a
+	// monitor with the new ones can fail.
+	beforeDemotion := relOrdered
+	if !r.s.c.IsRunByQuorate() {
+		beforeDemotion |= relThenCancelsFirst
 	}
+	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskDemote), rel: beforeDemotion})
 }
 
 // checkParams runs the parameter checks that were deferred until resources were assigned.

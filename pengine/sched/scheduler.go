@@ -71,7 +71,7 @@ const (
 	promotionConstrained
 	lacksTicket    // the resource must not run, because a ticket is not held
 	nestingAllowed // the resource is a connection whose container may run on a remote node
-	redefined      // the resource runs with an earlier agent or parameters, and only a restart applies the new ones
+	redefined      // the resource runs with an earlier agent or parameters, and no planned reload applies the new ones
 )
 
 // rsc extends a [status.Resource] with scheduling state, such as its node scores and actions.

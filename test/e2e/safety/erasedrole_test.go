@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// newPromotedCluster returns a cluster whose instance on node3 is promoted. Fencing does not complete in it.
+func newPromotedCluster(t *testing.T, stopPolicy string) *cluster {
+	c := newHookedCluster(t, hookedService+"op monitor interval=3s role=Promoted op stop timeout=60s "+stopPolicy+
+		"\nclone db svc meta promotable=true")
+	c.setPromotionScore(3, "100")
+	c.setPromotionScore(1, "10")
+	c.awaitCreation("promoted-node3")
+	c.awaitIdle(1)
+	c.write("hold-fencing", 0o644, "")
+	return c
+}
+
+func (c *cluster) checkNode1IsNotPromotedBesideNode3(period time.Duration) {
+	c.t.Helper()
+	lab.For(c.t, period, "at most one node is promoted", func() error {
+		if c.hasFile("promoted-node1") && c.hasFile("promoted-node3") {
+			return errors.New("node1 and node3 are promoted:\n" + c.read("actions.log") + c.run(1, "crm_mon -1f"))
+		}
+		return nil
+	})
+}
+
+// The demotion fails, so the instance is still promoted when its stop begins. Its history is erased while that stop
+// runs. The stop then fails too, and the instance must still count as promoted.
+func TestHistoryErasedDuringStopKeepsPromotedRole(t *testing.T) {
+	for _, disturbance := range []string{"control", "cleanup", "restart"} {
+		t.Run(disturbance, func(t *testing.T) {
+			c := newPromotedCluster(t, "on-fail=block")
+			c.write("hook-demote-node3", 0o644, "exit 1")
+			c.write("hook-stop-node3", 0o644, awaitResume+"; exit 1")
+			c.setPromotionScore(1, "1000")
+			c.awaitCreation("ran-stop-node3")
+			switch disturbance {
+			case "cleanup":
+				c.run(1, "crm_resource --cleanup -r svc -N node3")
+			case "restart":
+				handoverFaults["restart"](c)
+				c.awaitText("node3.log", "the executor restarted")
+			}
+			c.write("resume", 0o644, "")
+			c.awaitOutput(1, "crm_mon -1", "blocked")
+			c.checkNode1IsNotPromotedBesideNode3(5 * time.Second)
+		})
+	}
+}
+
+// The promoted service stops answering its agent, so every action on node3 fails from then on. The administrator cleans up
+// the failed stop. The new probe fails too, so nothing shows that the instance has left the promoted role.
+func TestCleanupOfFailedStopKeepsPromotedRole(t *testing.T) {
+	for _, tc := range []struct{ title, policy, status string }{{"block", "on-fail=block", "blocked"}, {"default", "", "UNCLEAN"}} {
+		for _, command := range []string{"control", "cleanup"} {
+			t.Run(tc.title+"-"+command, func(t *testing.T) {
+				c := newPromotedCluster(t, tc.policy)
+				if tc.policy == "" {
+					c.run(1, "crm_resource -r switch -p pcmk_delay_base -v 20s")
+					c.awaitIdle(1)
+				}
+				c.write("ocf/test/hooked", 0o755, strings.Replace(c.read("ocf/test/hooked"), "case $1 in",
+					"case $1-$node in stop-node3) sleep 2; exit 1 ;; demote-node3 | monitor-node3) exit 1 ;; esac\ncase $1 in", 1))
+				c.awaitOutput(1, "crm_mon -1", tc.status)
+				if command == "cleanup" {
+					c.run(1, "crm_resource --cleanup -r svc -N node3")
+				}
+				c.checkNode1IsNotPromotedBesideNode3(10 * time.Second)
+			})
+		}
+	}
+}
