@@ -29,8 +29,8 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // Call it before the new records replace the old ones.
 //
 // If the resource's history was erased and no result has arrived since, the erased argument holds the old history.
-// Otherwise it is nil.
-func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource) {
+// Otherwise it is nil. The wasPromoted argument is true if the resource may have been promoted before such an erasure.
+func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
 		sequence = max(sequence, sequenceOf(e))
@@ -48,7 +48,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *R
 		if document.Get(r.Records[document.ID(e)], status.RoleAttr) != "" {
 			document.Set(e, status.RoleAttr, "")
 		}
-		if staysPromoted(res, previous, erased) {
+		if staysPromoted(res, previous, wasPromoted) {
 			document.Set(e, status.RoleAttr, status.RolePromoted.String())
 		}
 		if status.KeepsParameters(res.Op.Action) {
@@ -93,15 +93,16 @@ func sequenceOf(record *etree.Element) int {
 
 // staysPromoted reports whether the promoted role must be carried over from a resource's previous operation record
 // into the record for res. That is necessary if the instance may have been promoted and res does not show its role.
-// The new record replaces the previous one, so the role would otherwise be lost.
-func staysPromoted(res lrmd.Result, previous *etree.Element, erased *Resource) bool {
+// The new record replaces the previous one, so the role would otherwise be lost. The same goes for the role in an erased
+// history, which wasPromoted gives.
+func staysPromoted(res lrmd.Result, previous *etree.Element, wasPromoted bool) bool {
 	switch res.Op.Action {
 	case "start", "promote", "demote", "notify", "migrate_to", "migrate_from":
 		return false
 	case "stop":
-		return MayBePromoted(previous) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK)
+		return (wasPromoted || MayBePromoted(previous)) && (res.Status != lrmd.StatusDone || res.ExitCode != outcome.OK)
 	case "monitor":
-		return res.Op.Interval == 0 && isInconclusive(res) && erased != nil && MayBePromoted(erased.Last())
+		return res.Op.Interval == 0 && isInconclusive(res) && wasPromoted
 	}
 	return MayBePromoted(previous)
 }

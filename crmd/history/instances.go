@@ -90,9 +90,12 @@ func (n *Node) copyInstance(r *Resource) {
 }
 
 // Forget deletes the operation history of a resource. If the last operation was a failed stop, the
-// resource counts as inactive from then on.
+// resource counts as inactive from then on. It is still promoted if its next probe or stop fails too.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
+		if MayBePromoted(r.Last()) {
+			n.wasPromoted[id] = true
+		}
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
 			n.unconfirmed[id] = r
 		}
@@ -113,13 +116,18 @@ func (n *Node) SetManaged(id string, managed bool) {
 }
 
 // PrepareProbe returns the probe to submit. If the service has been under the cluster's control since it was started with
-// other parameters, the probe is marked so that the executor keeps those parameters for the stop.
+// other parameters, the probe is marked so that the executor keeps those parameters for the stop. If it was started with
+// another agent, the probe uses that agent. Its record then makes the scheduler restart the service.
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
-	erased := n.unconfirmed[probe.Resource]
-	if erased == nil || !erased.managed || maps.Equal(n.instances[probe.Resource].Params, InstanceParams(probe.Params)) {
-		return probe
+	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
+	switch {
+	case erased == nil || !erased.managed:
+	case i.Known() && i.Agent != probe.Agent:
+		return i.Apply(probe)
+	case !maps.Equal(i.Params, InstanceParams(probe.Params)):
+		return probe.KeepingParams()
 	}
-	return probe.KeepingParams()
+	return probe
 }
 
 // showsFault is like [IsFailure], but ignores a probe that has found a healthy service.
@@ -132,7 +140,7 @@ func showsFault(record *etree.Element) bool {
 // Disown deletes the history of a resource and no longer counts the resource as active, although it may keep running.
 func (n *Node) Disown(id string) {
 	delete(n.resources, id)
-	delete(n.unconfirmed, id)
+	n.DropUnconfirmed(id)
 	n.instances.Disown(id)
 }
 

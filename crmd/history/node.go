@@ -155,6 +155,9 @@ type Node struct {
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
 	unconfirmed map[string]*Resource
+	// The wasPromoted set holds the resources that may have been promoted when their history was dropped. An entry stays
+	// until the next result that shows the resource's state, whose record inherits the role if necessary.
+	wasPromoted map[string]bool
 	// instances mirrors the executor's list of resources that may be active. [Node.Forget] does not
 	// change this field.
 	instances lrmd.Instances
@@ -167,7 +170,7 @@ func NewNode(uuid, name string) *Node {
 	return &Node{
 		uuid: uuid, name: name,
 		resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}, instances: lrmd.Instances{},
-		arriving: lrmd.Instances{},
+		arriving: lrmd.Instances{}, wasPromoted: map[string]bool{},
 	}
 }
 
@@ -208,7 +211,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
-	r.annotate(res, records, n.unconfirmed[op.Resource])
+	r.annotate(res, records, n.unconfirmed[op.Resource], n.wasPromoted[op.Resource])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)
@@ -227,7 +230,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	if op.ShowsState() {
 		r.probed = true
 		r.rememberIfFailed(res)
-		delete(n.unconfirmed, op.Resource)
+		n.DropUnconfirmed(op.Resource)
 	}
 	ok := res.Status == lrmd.StatusDone && res.ExitCode == 0
 	if lock := op.Params[lockParam]; lock != "" && !r.Active() {

@@ -3,9 +3,12 @@
 
 package history
 
-// DropUnconfirmed removes a resource from the result of [Node.Unconfirmed]. Call it if no result will ever show whether
-// the resource is still running.
-func (n *Node) DropUnconfirmed(id string) { delete(n.unconfirmed, id) }
+// DropUnconfirmed removes a resource from the result of [Node.Unconfirmed], and forgets the role in its erased history.
+// Call it if a result has shown whether the resource is still running, or if none ever will.
+func (n *Node) DropUnconfirmed(id string) {
+	delete(n.unconfirmed, id)
+	delete(n.wasPromoted, id)
+}
 
 // HasOnlyFailed reports whether all that is known about a resource on this node is that a probe or stop failed.
 // That is the case if the resource has no operation history and was never seen running. The resource may still be

@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// The history of a promoted instance is erased at each possible moment while its demotion, its stop, a probe and
+// another stop fail. The instance must count as promoted until an operation shows otherwise.
+func TestErasingHistoryKeepsPromotedRole(t *testing.T) {
+	var results []lrmd.Result
+	for i, action := range []string{"start", "promote", "demote", "stop", "monitor", "stop"} {
+		op := lrmd.Op{Resource: "db", Action: action, Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "db"}}
+		res := lrmd.Result{Op: op, CallID: i + 1}
+		if i >= 2 {
+			res.ExitCode = outcome.GenericError
+		}
+		results = append(results, Pending(op, time.Time{}), res)
+	}
+	const probeBegins = 8
+	for erasedAt := 4; erasedAt < len(results); erasedAt++ {
+		n := NewNode("1", "node1")
+		for i, res := range results {
+			if i == erasedAt || i == probeBegins {
+				n.Forget("db")
+			}
+			if i == erasedAt && res.Status != lrmd.StatusPending {
+				n.Add(results[i-1], OriginUpdate, nil) // The controller keeps the record of a running operation.
+			}
+			n.Add(res, OriginUpdate, nil)
+			if i >= 2 && res.Status != lrmd.StatusPending && !MayBePromoted(n.Resource("db").Last()) {
+				t.Errorf("after an erasure at step %d, the role is lost at step %d (%s)", erasedAt, i, res.Op.Action)
+			}
+		}
+		probe := results[probeBegins+1]
+		for _, code := range []lrmd.ExitCode{outcome.NotRunning, outcome.GenericError} {
+			n.Forget("db")
+			probe.ExitCode = code
+			n.Add(probe, OriginUpdate, nil)
+			if MayBePromoted(n.Resource("db").Last()) {
+				t.Errorf("after an erasure at step %d, the role outlasts a probe that has found the instance stopped", erasedAt)
+			}
+		}
+	}
+}
+
+// A probe with a new agent could find the service, and the old agent's stop would then never run.
+func TestProbeOfManagedServiceUsesAgentOfStart(t *testing.T) {
+	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}
+	for isManaged, want := range map[bool]lrmd.Agent{true: before, false: after} {
+		n := NewNode("1", "node1")
+		n.Add(lrmd.Result{Op: lrmd.Op{Resource: "db", Action: "start", Agent: before}}, OriginUpdate, nil)
+		n.SetManaged("db", isManaged)
+		n.Forget("db")
+		if got := n.PrepareProbe(lrmd.Op{Resource: "db", Action: "monitor", Agent: after}).Agent; got != want {
+			t.Errorf("with managed=%t, the probe uses %v, want %v", isManaged, got, want)
+		}
+	}
+}
