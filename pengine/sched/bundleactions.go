@@ -20,9 +20,15 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	if k := b.bundle.child; k != nil && (a.task == taskStop || a.task == taskStopped) && b.s.c.IsRunByQuorate() {
 		// An instance that runs outside the replicas, for example on a host, stops as a part of the bundle too.
 		parts = slices.Concat(parts, slices.DeleteFunc(slices.Clone(k.children), func(r *rsc) bool { return !r.Is(status.Removed) }))
+		// So does an instance in an unmanaged container. That container's stop is unrunnable, and cannot stand for it.
+		for _, rep := range b.bundle.replicas {
+			if !rep.container.Is(status.Managed) && rep.child.Is(status.Managed) {
+				parts = append(parts, rep.child)
+			}
+		}
 	}
 	flags := collectiveFlags(a, parts, n)
-	if b.isCompletedStart(a) && !slices.ContainsFunc(b.bundle.child.children, (*rsc).canStart) {
+	if b.isCompletedStart(a) && !slices.ContainsFunc(b.bundle.child.children, b.willRun) {
 		a.clear(runnable)
 		flags &^= runnable
 	}
@@ -34,6 +40,18 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 // is always false for a CIB that comes from Pacemaker.
 func (r *rsc) isCompletedStart(a *action) bool {
 	return a.task == taskStarted && r.bundle != nil && r.bundle.child != nil && r.s.c.IsRunByQuorate()
+}
+
+// willRun reports whether an instance of the bundle's primitive can be running after the transition. An unmanaged
+// instance cannot if its container stops, because nothing starts it in the new container.
+func (b bundleVariant) willRun(instance *rsc) bool {
+	return instance.canStart() && !slices.ContainsFunc(b.bundle.replicas, func(rep *replica) bool {
+		if rep.child != instance || instance.Is(status.Managed) {
+			return false
+		}
+		_, ends := rep.container.roleChange(taskStop)
+		return ends
+	})
 }
 
 // canStart reports whether a primitive has a runnable start action. That includes the optional start of
