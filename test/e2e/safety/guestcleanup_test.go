@@ -21,10 +21,12 @@ func TestCleanupDoesNotStartDependentOfLostGuest(t *testing.T) {
 }
 
 // A guest crashes while its container is unmanaged, and the monitor of its connection reports that. The guest must be
-// recovered once the container is managed again, even after a cleanup. The service has no monitor of its own.
+// recovered once the container is managed again, even after a cleanup. The service has no monitor of its own. After a
+// cleanup, the cluster first tries to reconnect for as long as remote-connect-timeout allows.
 func TestLostGuestIsRecoveredAfterCleanup(t *testing.T) {
 	const (
-		guest  = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|crm resource unmanage vm|idle"
+		guest = tracedGuest + "primitive svc ocf:test:traced\nlocation far svc 200: g|" +
+			"crm resource meta vm set remote-connect-timeout 15s|idle|crm resource unmanage vm|idle"
 		crash  = "|sh kill -9 $(cat up.vm.node3); rm up.svc.*|sleep 38"
 		resume = "|crm resource manage vm|event start svc"
 	)
