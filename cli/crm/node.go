@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
@@ -99,6 +101,10 @@ func (sh *shell) loadCluster(ctx context.Context, withHistory bool) (*status.Clu
 	if err != nil {
 		return nil, err
 	}
+	return unpackCluster(root, withHistory)
+}
+
+func unpackCluster(root *etree.Element, withHistory bool) (*status.Cluster, error) {
 	return status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: !withHistory, Sanitized: true})
 }
 
@@ -170,18 +176,13 @@ func nodeModeHandler(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")
 		args, forever := takeWord(args, "forever")
-		c, err := sh.loadCluster(ctx, false)
-		if err != nil {
-			return err
-		}
-		nodes, err := sh.resolveNodes(ctx, c, args)
-		if err == nil && !reboot {
-			err = sh.updateConfiguration(ctx, func(conf *config.Config) error {
-				for _, n := range nodes {
-					conf.SetNodeAttribute(n, name, val)
-				}
-				return nil
-			})
+		var c *status.Cluster
+		var nodes []string
+		var err error
+		if !reboot {
+			c, nodes, err = sh.setPermanent(ctx, args, name, val)
+		} else if c, err = sh.loadCluster(ctx, false); err == nil {
+			nodes, err = sh.resolveNodes(ctx, c, args)
 		}
 		if err != nil {
 			return err
@@ -200,6 +201,22 @@ func nodeModeHandler(verb, name, val string) handler {
 		}
 		return sh.waitIfRequested(ctx)
 	}
+}
+
+// setPermanent sets a permanent attribute of the nodes that args select, and returns the cluster and those nodes. It
+// looks them up in the CIB that it changes, because an earlier copy could list a node that has since been removed.
+func (sh *shell) setPermanent(ctx context.Context, args []string, name, val string) (c *status.Cluster, nodes []string, err error) {
+	err = sh.updateConfiguration(ctx, func(conf *config.Config) (err error) {
+		if c, err = unpackCluster(conf.Root(), false); err != nil {
+			return err
+		}
+		nodes, err = sh.resolveNodes(ctx, c, args)
+		for _, n := range nodes {
+			conf.SetNodeAttribute(n, name, val)
+		}
+		return err
+	})
+	return c, nodes, err
 }
 
 func (sh *shell) setTransient(ctx context.Context, up cib.AttrUpdate) error {

@@ -36,8 +36,9 @@ func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 		next.root.RemoveChild(theirs)
 		return next, c.addUnseenConflicts(nil)
 	}
-	root, conflicts := merge.Diff(c.base, c.root).Apply(now)
-	root, overwritten := c.applyStated(root)
+	own := c.withNodeIDsOf(now)
+	root, conflicts := merge.Diff(own.base, own.root).Apply(now)
+	root, overwritten := own.applyStated(root)
 	for _, conflict := range overwritten {
 		if !slices.Contains(conflicts, conflict) {
 			conflicts = append(conflicts, conflict)
