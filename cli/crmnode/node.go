@@ -114,15 +114,18 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 }
 
 // removeNode makes the controllers forget a node, and then deletes the node's entry from the
-// configuration. The DC normally deletes the entry too, but the tool cannot rely on that. The
-// controller replies without waiting for the deletion, and during an election there is no DC to do it.
+// configuration. The controller normally deletes the entry too, but the tool cannot rely on that. A controller
+// of an older release leaves the deletion to the DC, and no controller waits until its write is on disk.
 func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string) error {
-	if err := c.RemoveNode(ctx, name); err != nil {
-		return err
-	}
 	store, err := cibsource.Open(io)
 	if err == nil {
 		defer func() { _ = store.Close() }()
+		name = spellingInCIB(ctx, store, name)
+	}
+	if err := c.RemoveNode(ctx, name); err != nil {
+		return err
+	}
+	if err == nil {
 		path := "/cib/configuration/nodes/node[@uname=" + xpath.Literal(name) + "]"
 		_, err = store.Do(ctx, cib.Request{Op: cib.OpDelete, XPath: path, Client: "crm_node"})
 	}
@@ -130,6 +133,25 @@ func removeNode(ctx context.Context, io *cli.IO, c crmd.Controller, name string)
 		return cibsource.Failed("crm_node: Could not remove "+name+" from the CIB", err)
 	}
 	return nil
+}
+
+// spellingInCIB returns a node's name as the nodes section spells it. Node names are case-insensitive, but the XPath
+// expressions that delete a node are not. The name is returned unchanged if no entry is found.
+func spellingInCIB(ctx context.Context, store cib.Store, name string) string {
+	root, err := cibsource.Read(ctx, store)
+	if err != nil {
+		return name // The deletion reports the error.
+	}
+	spelling := name
+	for e := range document.Children(document.Section(root, "nodes"), "node") {
+		switch uname := document.Get(e, "uname"); {
+		case uname == name:
+			return name
+		case strings.EqualFold(uname, name):
+			spelling = uname
+		}
+	}
+	return spelling
 }
 
 // queryLocalNode implements the crm_node options --cluster-id, --name and --quorum.

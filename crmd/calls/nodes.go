@@ -8,6 +8,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/xpath"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
@@ -15,6 +18,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 )
+
+// A removal is a call that removes a node. This controller deletes the node's configuration entry before it replies. If it
+// left that to the DC, a late deletion could hit an entry that the caller has created since.
+type removal struct {
+	node         string
+	deletesEntry bool       // false if the local CIB lacks the entry, which is then left to the DC
+	write        step.Token // the deletion, or 0 if it has not begun
+}
 
 // removeNode tells all controllers to forget a node that has permanently left the cluster. The reply is sent only after
 // the group has delivered that message. Until then, this node cannot know whether the others can hear it.
@@ -39,8 +50,9 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	if b.Member == (messaging.MemberID{}) {
 		return crmd.ErrNoDC
 	}
-	b.removals[ev.Token] = ev.Node
-	b.Send(&wire.Message{RemoveNode: &wire.RemoveNode{Name: ev.Node}})
+	hasEntry := document.ChildWith(document.Section(b.Root, "nodes"), "node", "uname", ev.Node) != nil
+	b.removals[ev.Token] = removal{node: ev.Node, deletesEntry: hasEntry}
+	b.Send(&wire.Message{RemoveNode: &wire.RemoveNode{Name: ev.Node, DeletesEntry: hasEntry}})
 	return nil
 }
 
@@ -57,14 +69,37 @@ func (b *Book) checkOutsideRing(node string) error {
 	return nil
 }
 
-// RemovalDelivered replies to the calls that asked to remove a node, once the removal message has been delivered. The
+// RemovalDelivered continues the calls that asked to remove a node, once the removal message has been delivered. The
 // calls fail if the node has rejoined the ring in the meantime, because the controllers then ignore the message.
 func (b *Book) RemovalDelivered(node string) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
-		if b.removals[t] == node {
-			delete(b.removals, t)
-			b.reply(t, b.checkOutsideRing(node))
+		r := b.removals[t]
+		if r.node != node || r.write != 0 {
+			continue
 		}
+		if err := b.checkOutsideRing(node); err != nil || !r.deletesEntry {
+			delete(b.removals, t)
+			b.reply(t, err)
+			continue
+		}
+		r.write = b.NextToken()
+		b.removals[t] = r
+		path := "/cib/configuration/nodes/node[@uname=" + xpath.Literal(node) + "]"
+		b.Emit(step.Write{Token: r.write, Req: cib.Request{Op: cib.OpDelete, XPath: path, Client: "crmd"}})
+	}
+}
+
+// WriteDone replies to the call that is waiting for the given CIB write, if there is one.
+func (b *Book) WriteDone(write step.Token, err error) {
+	for t, r := range b.removals { // any order: at most one matches
+		if write == 0 || r.write != write {
+			continue
+		}
+		if err != nil {
+			err = fmt.Errorf("cannot delete the entry of %s from the CIB; repeat the command: %w", r.node, err)
+		}
+		delete(b.removals, t)
+		b.reply(t, err)
 	}
 }
 
@@ -73,7 +108,7 @@ func (b *Book) RemovalDelivered(node string) {
 func (b *Book) failRemovals(gone *peer.Node) {
 	for _, t := range slices.Sorted(maps.Keys(b.removals)) {
 		b.reply(t, fmt.Errorf("%w: %s left the cluster during the removal of %s; repeat the command on a node with quorum",
-			crmd.ErrNoNode, gone.Name, b.removals[t]))
+			crmd.ErrNoNode, gone.Name, b.removals[t].node))
 	}
 	clear(b.removals)
 }

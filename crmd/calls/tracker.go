@@ -29,7 +29,7 @@ type Book struct {
 	byID    map[string]string // maps a Forget or Fail message's ID to its key in forgets
 	asks    map[string]askCall
 
-	removals map[step.Token]string // the node that each call removes
+	removals map[step.Token]removal
 }
 
 type fenceCall struct {
@@ -54,7 +54,7 @@ func New(c *view.Cluster) *Book {
 	return &Book{
 		Cluster: c, fences: map[string]fenceCall{}, manuals: map[string][]step.Token{}, clears: map[string]step.Token{},
 		forgets: map[string]*forgetCall{}, byID: map[string]string{}, asks: map[string]askCall{},
-		removals: map[step.Token]string{},
+		removals: map[step.Token]removal{},
 	}
 }
 

@@ -42,6 +42,7 @@ func (c *Core) handle(ev step.Event) {
 			c.dc.WriteDone(ev.Token, ev.Version, ev.Err)
 		}
 		c.node.WriteDone(ev.Token, ev.Version, ev.Err)
+		c.calls.WriteDone(ev.Token, ev.Err)
 	case step.TimerFired:
 		c.onTimer(ev.Name)
 	case step.Shutdown:

@@ -55,7 +55,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 			c.dc.OnFenceManual(m.FenceManual)
 		}
 	case m.RemoveNode != nil:
-		c.onRemoveNode(m.RemoveNode.Name)
+		c.onRemoveNode(m.RemoveNode)
 		c.calls.RemovalDelivered(m.RemoveNode.Name)
 	case m.Ask != nil && m.Ask.To == 0:
 		if from == c.view.Member {
@@ -175,7 +175,8 @@ func (c *Core) messageToDC(from messaging.MemberID, n *peer.Node, m *wire.Messag
 	}
 }
 
-func (c *Core) onRemoveNode(name string) {
+func (c *Core) onRemoveNode(removal *wire.RemoveNode) {
+	name := removal.Name
 	n := c.view.Peers.ByName(name)
 	if n != nil && n.Ring {
 		return
@@ -186,6 +187,6 @@ func (c *Core) onRemoveNode(name string) {
 		c.view.Nodes.Remove(n.UUID())
 	}
 	if c.dc != nil {
-		c.dc.Removed(name)
+		c.dc.OnRemoveNode(removal)
 	}
 }

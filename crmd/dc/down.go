@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 )
 
 // markDown records in the CIB that a node is down and runs no resources.
@@ -124,14 +125,21 @@ func (s *nodeStates) remove(name string) {
 			delete(s.removing, name)
 		}
 	}}
-	for _, x := range []string{"/configuration/nodes/node[@uname='%s']", "/status/node_state[@uname='%s']"} {
-		s.writer.removeEntries("removal of "+name, fmt.Sprintf(x, xpathSafe(name)), b.add())
+	for _, path := range []string{s.removing[name], fmt.Sprintf("/status/node_state[@uname='%s']", xpathSafe(name))} {
+		s.writer.removeEntries("removal of "+name, path, b.add())
 	}
 }
 
 // removeNode deletes a node's CIB entries after the node was removed from the cluster.
-func (s *nodeStates) removeNode(name string) {
-	s.removing[name] = true
+//
+// If the sender deletes the configuration entry, it may already have replied, and an administrator may have declared the
+// node again. The DC then deletes only an empty entry, which [nodeStates.restoreUnfencedNodes] may have added meanwhile.
+func (s *nodeStates) removeNode(m *wire.RemoveNode) {
+	name := m.Name
+	s.removing[name] = fmt.Sprintf("/configuration/nodes/node[@uname='%s']", xpathSafe(name))
+	if m.DeletesEntry {
+		s.removing[name] += "[count(*)=0]"
+	}
 	s.remove(name)
 	s.transitions.invalidate("node " + name + " removed")
 }

@@ -58,14 +58,15 @@ func TestStampChangesWithElectionAndRing(t *testing.T) {
 func TestOnlyCurrentDCRemovesNode(t *testing.T) {
 	for dc, removed := range map[string]bool{"1": true, "2": false} {
 		d := controllerWith(t, "")
-		d.states.removeNode("node3")
+		d.Removed("node3")
 		sent := d.Take()
 		d.Root = afterWrites(cibOfDC(t, dc, ""), sent)
 		for _, w := range actionsOf[step.Write](sent) {
 			d.WriteDone(w.Token, cib.Version{}, nil)
 		}
-		if d.states.isInNodesSection("3") == removed || d.states.removing["node3"] == removed {
-			t.Errorf("DC %s: listed is %t, and to be repeated is %t", dc, d.states.isInNodesSection("3"), d.states.removing["node3"])
+		_, isRepeated := d.states.removing["node3"]
+		if d.states.isInNodesSection("3") == removed || isRepeated == removed {
+			t.Errorf("DC %s: listed is %t, and to be repeated is %t", dc, d.states.isInNodesSection("3"), isRepeated)
 		}
 	}
 }

@@ -67,8 +67,11 @@ func (d *Controller) OnJoinRequest(from messaging.MemberID, n *peer.Node, r *wir
 }
 
 // Removed deletes a node's CIB entries after the node was removed from the cluster.
-func (d *Controller) Removed(name string) {
-	d.states.removeNode(name)
+func (d *Controller) Removed(name string) { d.OnRemoveNode(&wire.RemoveNode{Name: name}) }
+
+// OnRemoveNode is like [Controller.Removed], but leaves the configuration to the sender if the message asks for that.
+func (d *Controller) OnRemoveNode(m *wire.RemoveNode) {
+	d.states.removeNode(m)
 }
 
 // SyncNodeStates updates the node_state attributes that are out of date.

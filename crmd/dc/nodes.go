@@ -75,7 +75,7 @@ func (s *nodeStates) restoreUnfencedNodes() {
 	for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
 		uuid, name := document.ID(state), document.Get(state, "uname")
 		isListed := document.ChildWith(listed, "node", "id", uuid) != nil || attrs.NodeID(s.Root, name) != uuid
-		if isListed || s.removing[name] || value.True(document.Get(state, "remote_node")) {
+		if isListed || s.removing[name] != "" || value.True(document.Get(state, "remote_node")) {
 			continue
 		}
 		if document.Get(state, "expected") == "member" || s.Runs(uuid) {

@@ -24,7 +24,7 @@ type nodeStates struct {
 	written    map[messaging.NodeID]string // node_state attributes as last written
 	lastQuorum string                      // have-quorum as last written
 	dirty      bool                        // the CIB has changed since it was last verified
-	removing   map[string]bool             // names of removed nodes that may still be in the CIB
+	removing   map[string]string           // for each removed node that may still be in the CIB, the XPath of its entry
 	disarmed   map[messaging.NodeID]bool   // nodes whose watchdog record has been cleared
 	migrations []migration                 // migrations whose target may need a probe
 	unfinished []migration                 // migrations that only their source has recorded
@@ -66,7 +66,7 @@ func newNodeStates(c *view.Cluster) *nodeStates {
 		Cluster:  c,
 		tenure:   c.NextToken(),
 		written:  map[messaging.NodeID]string{},
-		removing: map[string]bool{},
+		removing: map[string]string{},
 		disarmed: map[messaging.NodeID]bool{},
 	}
 }

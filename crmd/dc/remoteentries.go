@@ -29,7 +29,7 @@ func (s *nodeStates) syncRemoteEntries() {
 	for _, name := range s.Remotes() {
 		kind := document.Get(s.NodeState(name), status.KindAttr)
 		switch {
-		case s.removing[name]:
+		case s.removing[name] != "":
 		case status.IsMarkedInUse(s.Root, name):
 			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) {
 				s.unmarkRemote(name)

@@ -297,7 +297,12 @@ type Answer struct {
 }
 
 // A RemoveNode makes all controllers forget a node.
-type RemoveNode struct{ Name string }
+type RemoveNode struct {
+	Name string
+	// DeletesEntry is set if the sender deletes the node's configuration entry itself. Releases up to 70c3bf3 neither set
+	// nor read it.
+	DeletesEntry bool `codec:",omitempty"`
+}
 
 // handle is shared by all encoders because it caches how each type is encoded.
 var handle codec.MsgpackHandle
