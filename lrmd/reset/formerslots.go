@@ -37,36 +37,57 @@ func (s watchedSlots) devicesNotIn(other watchedSlots) []string {
 	})
 }
 
-// vacateFormerSlots frees the slots that this node no longer watches, and records the ones that it watches now. Call it
-// once the current disks are available, and before the node may run resources.
+// vacateFormerSlots frees the slots that this node no longer watches. Call it once the current disks are available, and
+// before the node may run resources.
 //
 // Errors are only logged, because a node must be able to start after a broken disk has been replaced.
 func (g *Guard) vacateFormerSlots(ctx context.Context) {
 	if g.isSBDRunning() {
 		return // The sbd daemon may have taken over the slots.
 	}
-	g.mu.Lock()
-	current := watchedSlots{Name: g.settings.Node, Devices: g.settings.Devices}
-	g.mu.Unlock()
-	path := g.Paths.Abs(slotsFile)
-	former, err := readSlots(path)
+	g.slotsMu.Lock()
+	defer g.slotsMu.Unlock()
+	former, err := readSlots(g.Paths.Abs(slotsFile))
 	if err != nil {
-		g.Log.Error("cannot read which SBD slots this node has watched before", "file", path, "error", err.Error())
+		g.Log.Error("cannot read which SBD slots this node has watched before", "file", g.Paths.Abs(slotsFile), "error", err.Error())
 	}
-	abandoned := former.devicesNotIn(current)
-	if len(abandoned) > 0 {
-		g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
-		if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
-			g.Log.Error("cannot free a former SBD slot, so a poison pill there would count as delivered; "+
-				"make sure that no other node still uses that disk", "slot", former.Name, "error", err.Error())
-		}
-	}
-	isUnchanged := err == nil && len(abandoned) == 0 && len(current.devicesNotIn(former)) == 0
-	if isUnchanged || ctx.Err() != nil {
+	g.savedSlots = former
+	abandoned := former.devicesNotIn(g.currentSlots())
+	if len(abandoned) == 0 {
 		return
 	}
-	if err := writeSlots(path, current); err != nil {
-		g.Log.Error("cannot record which SBD slots this node watches", "file", path, "error", err.Error())
+	g.Log.Info("freeing the SBD slots that this node no longer watches", "slot", former.Name, "devices", abandoned)
+	if err := disks.Vacate(ctx, g.Clock, abandoned, former.Name); err != nil {
+		g.Log.Error("cannot free a former SBD slot, so a poison pill there would count as delivered; "+
+			"make sure that no other node still uses that disk", "slot", former.Name, "error", err.Error())
+	}
+	if ctx.Err() == nil {
+		g.saveSlotsLocked(watchedSlots{former.Name, former.devicesNotIn(watchedSlots{former.Name, abandoned})})
+	}
+}
+
+// recordSlots records the slots that this node watches. Call it only after the controller has confirmed their name.
+// A node that was given the name of another node by mistake would otherwise free that node's slots later.
+func (g *Guard) recordSlots() {
+	g.slotsMu.Lock()
+	defer g.slotsMu.Unlock()
+	if current := g.currentSlots(); len(current.devicesNotIn(g.savedSlots)) > 0 {
+		g.saveSlotsLocked(current)
+	}
+}
+
+func (g *Guard) currentSlots() watchedSlots {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return watchedSlots{Name: g.settings.Node, Devices: g.settings.Devices}
+}
+
+// saveSlotsLocked writes slotsFile. The caller must hold slotsMu but not mu, because a slow disk must not keep the
+// watchdog from being fed. A failed write is not repeated until the executor restarts.
+func (g *Guard) saveSlotsLocked(s watchedSlots) {
+	g.savedSlots = s
+	if err := writeSlots(g.Paths.Abs(slotsFile), s); err != nil {
+		g.Log.Error("cannot record which SBD slots this node watches", "file", g.Paths.Abs(slotsFile), "error", err.Error())
 	}
 }
 

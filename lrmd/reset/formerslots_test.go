@@ -49,6 +49,18 @@ func TestNodeCanBeFencedAfterPathOfItsDiskChanges(t *testing.T) {
 	})
 }
 
+// A node has watched the slot of another node by mistake. That slot must remain when the mistake is corrected.
+func TestUnconfirmedSlotIsNotFreed(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		_, err := m.Vouch(lrmd.Standing{Slot: "three"})
+		m.must(err)
+		_, err = m.Vouch(lrmd.Standing{Left: true})
+		m.stop()
+		m.must(err, m.startWith(sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n three"}))
+		m.must(m.sendPill())
+	})
+}
+
 // restartWith makes the node leave the cluster, and then starts its executor with the given settings.
 func (m *machine) restartWith(v sbd.Variables) {
 	m.vouch()

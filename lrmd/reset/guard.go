@@ -79,6 +79,9 @@ type Guard struct {
 	loggedUnsaved bool
 	resetTimer    clock.Timer // guarded by mu; see [Guard.scheduleResetLocked]
 	powerOffLimit clock.Timer // guarded by mu; see [Guard.limitPowerOffLocked]
+
+	slotsMu    sync.Mutex   // locked before mu
+	savedSlots watchedSlots // guarded by slotsMu; the contents of slotsFile
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
@@ -148,6 +151,14 @@ func (g *Guard) feedDeviceLocked(timeout, now time.Duration) (err error) {
 // program that monitors this node's SBD slots, or "" if none can be relied on. It returns
 // [lrmd.WrongSlot] if this Guard monitors a different slot than the report names.
 func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
+	watcher, err = g.applyReport(s)
+	if watcher == "lrmd" && !s.Left {
+		g.recordSlots()
+	}
+	return watcher, err
+}
+
+func (g *Guard) applyReport(s lrmd.Standing) (watcher string, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {

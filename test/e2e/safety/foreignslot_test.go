@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// Node2 has copied the slot name of node3, and the administrator corrects that as lrmd's log advises. Node3 loses power
+// while the daemons of node2 are stopped. Its slot must survive their start, so that it can be fenced.
+func TestCorrectedSlotNameLeavesSlotOfOtherNode(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, isCopied bool) {
+		c := newSBDCluster(t, bin, 3, []string{"a"})
+		c.stopPacemaker(2)
+		c.setSlotName(2, map[bool]string{true: "node3", false: "other"}[isCopied])
+		c.startPacemaker(2)
+		c.awaitText("node2.log", "it watches a different slot")
+		c.awaitIdle(1)
+		c.stopPacemaker(2)
+		c.setSlotName(2, "node2")
+		c.powerOff(3)
+		c.startPacemaker(2)
+		lab.Until(t, 45*time.Second, "the service is recovered", c.runsOn(1, 2))
+	})
+}
