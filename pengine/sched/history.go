@@ -105,6 +105,12 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 	active := r.activeOn(n)
 	if r.agentChanged(e, n, active) {
 		r.cleanUp(n, false)
+		if active && s.c.IsRunByQuorate() {
+			// Keep the history while the stop is blocked. A probe with the new agent would make the node forget the old one.
+			for _, deletion := range r.findTask(taskDelete, n, true) {
+				order(r.taskAction(taskStop, n, false), deletion, relUnrunnableFirstBlocks)
+			}
+		}
 	}
 	if !active {
 		return
@@ -222,8 +228,16 @@ func (r *rsc) forceRestart(task string, interval uint, n *node) {
 
 // reload schedules a reload, which applies new parameters without restarting the resource.
 func (r *rsc) reload(n *node) {
-	if !r.Is(status.Managed) || r.Is(status.Failed) {
+	if !r.Is(status.Managed) {
 		r.mark(redefined)
+		return
+	}
+	if r.Is(status.Failed) {
+		// A failed resource gets the new parameters from its restart. If its policy asks only for a demotion, Pacemaker
+		// leaves it running with the old ones.
+		if !r.Is(status.StopIfFailed) && r.s.c.IsRunByQuorate() {
+			r.forceRestart(taskStart, 0, n)
+		}
 		return
 	}
 	if r.Is(status.StartPending) {
