@@ -106,11 +106,11 @@ func (n *Node) Forget(id string) {
 // SetManaged records whether the cluster is in control of a resource whose history is about to be erased. If it is, the
 // record of the next probe keeps the digests of the start, so that a parameter change still causes a restart or reload.
 // Otherwise an administrator may have restarted the service, and the probe's parameters are assumed to be in use.
-// That also goes for a resource with a failure, which may have been repaired by hand.
+// That also goes for a resource with an unrecovered failure, which may have been repaired by hand.
 func (n *Node) SetManaged(id string, managed bool) {
 	for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 		if r != nil {
-			r.managed = managed && !slices.ContainsFunc(slices.Collect(maps.Values(r.Records)), showsFault)
+			r.managed = managed && !r.hasUnrecoveredFault()
 		}
 	}
 }
@@ -128,6 +128,15 @@ func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 		return probe.KeepingParams()
 	}
 	return probe
+}
+
+// hasUnrecoveredFault reports whether the history has a failure that no later operation has recovered.
+func (r *Resource) hasUnrecoveredFault() bool {
+	records := maps.Clone(r.Records)
+	if status.RecoveredAfter(r.lastRecord(), records[r.failureID()]) != "" {
+		delete(records, r.failureID())
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(records)), showsFault)
 }
 
 // showsFault is like [IsFailure], but ignores a probe that has found a healthy service.

@@ -317,6 +317,12 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	for id := range n.resources {
 		n.Forget(id)
 	}
+	for _, i := range snap.Instances {
+		// The executor's results may have been erased. After a restart of the controller, only the CIB has the role then.
+		if MayBePromoted(old[i.Resource+"_last_0"]) && !i.Disowned {
+			n.wasPromoted[i.Resource] = true
+		}
+	}
 	results := slices.Clone(snap.Results)
 	slices.SortStableFunc(results, func(a, b lrmd.Result) int { return a.CallID - b.CallID })
 	n.instances.Merge(snap.Instances...) // the records of failed stops depend on the instances
