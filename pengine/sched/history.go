@@ -248,13 +248,15 @@ func (r *rsc) reload(n *node) {
 	a := r.taskAction(taskReload, n, false)
 	a.setReason("resource definition change", false)
 	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: relOrdered | relThenCancelsFirst})
-	// Pacemaker also lets a demotion cancel the reload. The instance then keeps running with its old parameters, and a
-	// monitor with the new ones can fail.
-	beforeDemotion := relOrdered
+	// Pacemaker also lets a demotion cancel the reload, and does not order a promotion after it. A monitor or promotion can
+	// then get the new parameters while the instance still runs with the old ones, and fail.
 	if !r.s.c.IsRunByQuorate() {
-		beforeDemotion |= relThenCancelsFirst
+		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskDemote), rel: relOrdered | relThenCancelsFirst})
+		return
 	}
-	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskDemote), rel: beforeDemotion})
+	for _, task := range []string{taskDemote, taskPromote} {
+		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(task), rel: relOrdered})
+	}
 }
 
 // checkParams runs the parameter checks that were deferred until resources were assigned.

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// The agent of a clone with two instances changes while its restart is blocked by a dependent that has failed to stop.
+// Once the block has ended, each stop must still undo everything that the start has done.
+func TestAgentChangeOfCloneWaitsForBlockedDependent(t *testing.T) {
+	withControl(t, func(t *testing.T, isBlocked bool) {
+		c := newHookedCluster(t, "")
+		for agent, items := range map[string]string{"wide": "a,b", "narrow": "a"} {
+			c.write("ocf/test/"+agent, 0o755, strings.NewReplacer("@DIR@", c.dir, "$OCF_RESKEY_items", items).Replace(listAgent))
+		}
+		c.loadConfig(1, sharesWithAgent("wide")+"clone all shares meta clone-max=2\n"+hookedService+
+			"op stop timeout=60s on-fail=block\nlocation away all -100: node1\nlocation apart svc 100: node2\norder first Mandatory: all svc")
+		c.awaitService(2)
+		c.awaitIdle(1)
+		if isBlocked {
+			c.write("hook-stop-node2", 0o644, "exit 1")
+		}
+		c.loadConfig(1, sharesWithAgent("narrow"))
+		if isBlocked {
+			c.awaitOutput(1, "crm_mon -1", "blocked")
+			_, _ = c.try(1, "crm_resource --wait -T 5s") // The blocked actions may never complete.
+			c.run(1, "crm_resource --cleanup -r svc")
+		}
+		c.awaitIdle(1)
+		c.loadConfig(1, "location away all -inf: node3")
+		c.awaitCreation("a-node1")
+		c.loadConfig(1, sharesWithAgent("wide"))
+		c.awaitCreation("b-node1")
+		c.awaitIdle(1)
+		lab.For(t, time.Second, "at most two nodes have the item b", func() error {
+			if active := c.matching("b-node*"); len(active) > 2 {
+				t.Fatalf("the item b is active on %d nodes:\n%s\n%s", len(active), c.read("list.log"), c.run(1, "crm_mon -1f"))
+			}
+			return nil
+		})
+	})
+}
