@@ -28,11 +28,25 @@ func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 		declared = nodeNamed(own.root, name)
 		document.Set(declared, "id", id)
 		document.Set(declared, "uname", name)
+		adoptAttributeIDs(declared, theirs)
 		if nodes := document.Section(own.base, "nodes"); nodes != nil {
 			document.Add(nodes, "node", "id", id, "uname", name)
 		}
 	}
 	return own
+}
+
+// adoptAttributeIDs gives the attributes of a declared node, and their sets, the IDs that they have in another entry of
+// that node. A merge then compares the two values of an attribute instead of keeping both.
+func adoptAttributeIDs(declared, theirs *etree.Element) {
+	for _, set := range declared.ChildElements() {
+		for nv := range document.Children(set, "nvpair") {
+			if same := pairs(theirs, set.Tag, document.Get(nv, "name")); len(same) > 0 {
+				document.Set(set, "id", document.ID(same[0].Parent()))
+				document.Set(nv, "id", document.ID(same[0]))
+			}
+		}
+	}
 }
 
 // nodeNamed returns the entry of the node with the given name in any capitalization, or nil.
