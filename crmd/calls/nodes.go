@@ -84,8 +84,9 @@ func (b *Book) RemovalDelivered(node string) {
 		}
 		r.write = b.NextToken()
 		b.removals[t] = r
-		path := "/cib/configuration/nodes/node[@uname=" + xpath.Literal(node) + "]"
-		b.Emit(step.Write{Token: r.write, Req: cib.Request{Op: cib.OpDelete, XPath: path, Client: "crmd"}})
+		// Delete the node's state in the same write. An entry without a state would be subject to startup fencing.
+		path := fmt.Sprintf("/cib/configuration/nodes/node[@uname=%s] | /cib/status/node_state[@uname=%[1]s]", xpath.Literal(node))
+		b.Emit(step.Write{Token: r.write, Req: cib.Request{Op: cib.OpDeleteAll, XPath: path, Client: "crmd"}})
 	}
 }
 

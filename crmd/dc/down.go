@@ -125,7 +125,9 @@ func (s *nodeStates) remove(name string) {
 			delete(s.removing, name)
 		}
 	}}
-	for _, path := range []string{s.removing[name], fmt.Sprintf("/status/node_state[@uname='%s']", xpathSafe(name))} {
+	// The state stays as long as an entry does. An entry without a state would be subject to startup fencing.
+	state := fmt.Sprintf("[not(configuration/nodes/node[@uname='%s'])]/status/node_state[@uname='%[1]s']", xpathSafe(name))
+	for _, path := range []string{s.removing[name], state} {
 		s.writer.removeEntries("removal of "+name, path, b.add())
 	}
 }

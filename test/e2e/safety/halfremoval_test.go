@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// node4 was put in standby, has shut down cleanly, and is removed. The node on which the command runs is slow to
+// delete the entry, or never does. The retired machine must not be fenced meanwhile.
+func TestRemovalOfNodeWithAttributesDoesNotFenceIt(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"control", "cibd is down", "crmd pauses", "crmd crashes"} {
+		t.Run(fault, func(t *testing.T) {
+			c := clusterWithStoppedNode4(t)
+			c.run(1, "crm node standby node4")
+			c.editNodeList([]string{listedNode4, ""}, 3, 2, 1)
+			c.run(1, "corosync-cfgtool -R")
+			c.awaitIdle(1)
+			dc := c.currentDC()
+			admin := dc%3 + 1
+			third := admin%3 + 1
+			switch {
+			case fault == "cibd is down":
+				c.stop(admin)
+				c.startWithSeparateDaemon(admin, "cibd")
+				c.awaitOnline(1, 2, 3)
+				c.awaitIdle(dc)
+				c.signal(admin, "cibd", syscall.SIGKILL)
+			case strings.HasPrefix(fault, "crmd"):
+				// Holding up the ring only times the fault: it strikes after the message is sent and before it is delivered.
+				c.signalProcesses(third, "messagingd", syscall.SIGSTOP)
+			}
+			done := make(chan struct{})
+			go func() {
+				defer close(done)
+				out, err := c.try(admin, "crm_node --force --remove node4")
+				t.Logf("crm_node printed %q (error: %v)", out, err)
+			}()
+			if strings.HasPrefix(fault, "crmd") {
+				c.pause(500 * time.Millisecond)
+				c.signalProcesses(admin, "crmd", syscall.SIGSTOP)
+				c.signalProcesses(third, "messagingd", syscall.SIGCONT)
+				c.pause(3 * time.Second)
+				c.signalProcesses(admin, "crmd", map[bool]syscall.Signal{true: syscall.SIGCONT, false: syscall.SIGKILL}[fault == "crmd pauses"])
+			}
+			c.pause(5 * time.Second)
+			if fault == "cibd is down" {
+				c.startDaemons(admin, "cibd")
+			}
+			<-done
+			if c.fencings() > 0 {
+				t.Errorf("fenced: %q\n%s", c.read("fencing.log"), c.run(dc, "cibadmin --query --scope nodes"))
+				for line := range strings.Lines(c.read(name(dc) + ".log")) {
+					if strings.Contains(line, "node4") && strings.Contains(line, "fenc") {
+						t.Log(line)
+					}
+				}
+			}
+		})
+	}
+}
