@@ -36,7 +36,7 @@ func (c *Config) withNodeIDsOf(now *etree.Element) *Config {
 	return own
 }
 
-// adoptAttributeIDs gives the attributes of a declared node, and their sets, the IDs that they have in another entry of
+// adoptAttributeIDs changes the IDs of a declared node's attributes, and of their sets, to those in another entry of
 // that node. A merge then compares the two values of an attribute instead of keeping both.
 func adoptAttributeIDs(declared, theirs *etree.Element) {
 	for _, set := range declared.ChildElements() {
