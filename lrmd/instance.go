@@ -31,6 +31,9 @@ type Instance struct {
 	// Reloaded holds the parameters of the last reload, which a stop must undo too. They can differ from those of the stop
 	// if the reload has failed, or if the stop was ordered before the reload ended.
 	Reloaded map[string]string `json:",omitempty"`
+	// Promoted is set if the resource may be promoted. That is the case from the end of a promotion, even a failed one,
+	// until an operation shows that the resource is unpromoted or stopped.
+	Promoted bool `json:",omitempty"`
 }
 
 // keepsParams names the meta-attribute that [Op.KeepingParams] sets.
@@ -131,6 +134,31 @@ func (m Instances) Observe(res Result) {
 		}
 		m[op.Resource] = i
 	}
+	if after, ok := m[op.Resource]; ok && op.Interval == 0 && res.Status != StatusCancelled {
+		after.Promoted = res.leavesPromoted(i.Promoted)
+		m[op.Resource] = after
+	}
+}
+
+// leavesPromoted reports whether a resource may be promoted after a one-shot operation, given whether it may have been
+// promoted before.
+func (res Result) leavesPromoted(before bool) bool {
+	if res.Status == StatusPending {
+		return before
+	}
+	switch res.Op.Action {
+	case "promote":
+		return true
+	case "demote":
+		return res.Status != StatusDone || res.ExitCode != outcome.OK && res.ExitCode != outcome.NotRunning
+	case "start", "migrate_from":
+		return false
+	case "monitor":
+		if res.ShowsActive() {
+			return res.ExitCode != outcome.OK && res.ExitCode != outcome.Degraded
+		}
+	}
+	return before
 }
 
 // reloadedAfter returns the value of the Reloaded field after an operation has shown that the resource is active. A probe

@@ -50,6 +50,24 @@ func TestErasingHistoryKeepsPromotedRole(t *testing.T) {
 	}
 }
 
+// The history is erased in the executor and the CIB, and the controller restarts before the probe.
+func TestNewControllerLearnsPromotedRoleFromExecutor(t *testing.T) {
+	op := lrmd.Op{Resource: "db", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "db"}}
+	for last, want := range map[string]bool{"promote": true, "reload-agent": true, "demote": false, "start": false} {
+		executor := lrmd.Instances{}
+		for _, op.Action = range []string{"start", "promote", last} {
+			executor.Observe(lrmd.Result{Op: op})
+		}
+		n := NewNode("1", "node1")
+		n.Restore(lrmd.Snapshot{Instances: executor.List()}, nil)
+		op.Action = "monitor"
+		n.Add(lrmd.Result{Op: op, CallID: 4, ExitCode: outcome.GenericError}, OriginUpdate, nil)
+		if got := MayBePromoted(n.Resource("db").Last()); got != want {
+			t.Errorf("after %s and a failed probe, promoted = %t, want %t", last, got, want)
+		}
+	}
+}
+
 // A probe with a new agent could find the service, and the old agent's stop would then never run.
 func TestProbeOfManagedServiceUsesAgentOfStart(t *testing.T) {
 	before, after := lrmd.Agent{Class: "lsb", Type: "before"}, lrmd.Agent{Class: "lsb", Type: "after"}

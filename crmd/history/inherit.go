@@ -29,7 +29,7 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 // Call it before the new records replace the old ones.
 //
 // If the resource's history was erased and no result has arrived since, the erased argument holds the old history.
-// Otherwise it is nil. The wasPromoted argument is true if the resource may have been promoted before such an erasure.
+// Otherwise it is nil. The wasPromoted argument is [lrmd.Instance.Promoted] before res, which no erasure changes.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element, erased *Resource, wasPromoted bool) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters

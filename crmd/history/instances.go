@@ -93,9 +93,6 @@ func (n *Node) copyInstance(r *Resource) {
 // resource counts as inactive from then on. It is still promoted if its next probe or stop fails too.
 func (n *Node) Forget(id string) {
 	if r := n.resources[id]; r != nil && r.Active() {
-		if MayBePromoted(r.Last()) {
-			n.wasPromoted[id] = true
-		}
 		if last := r.Last(); document.Get(last, "operation") != "stop" || IsPending(last) && n.instances[id].Known() {
 			n.unconfirmed[id] = r
 		}

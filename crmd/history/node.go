@@ -155,9 +155,6 @@ type Node struct {
 	resources  map[string]*Resource
 	// The unconfirmed map holds the resources that were active when their history was dropped.
 	unconfirmed map[string]*Resource
-	// The wasPromoted set holds the resources that may have been promoted when their history was dropped. An entry stays
-	// until the next result that shows the resource's state, whose record inherits the role if necessary.
-	wasPromoted map[string]bool
 	// instances mirrors the executor's list of resources that may be active. [Node.Forget] does not
 	// change this field.
 	instances lrmd.Instances
@@ -170,7 +167,7 @@ func NewNode(uuid, name string) *Node {
 	return &Node{
 		uuid: uuid, name: name,
 		resources: map[string]*Resource{}, unconfirmed: map[string]*Resource{}, instances: lrmd.Instances{},
-		arriving: lrmd.Instances{}, wasPromoted: map[string]bool{},
+		arriving: lrmd.Instances{},
 	}
 }
 
@@ -211,7 +208,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
-	r.annotate(res, records, n.unconfirmed[op.Resource], n.wasPromoted[op.Resource])
+	r.annotate(res, records, n.unconfirmed[op.Resource], n.instances.For(op).Promoted)
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)
@@ -317,10 +314,11 @@ func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	for id := range n.resources {
 		n.Forget(id)
 	}
-	for _, i := range snap.Instances {
-		// The executor's results may have been erased. After a restart of the controller, only the CIB has the role then.
-		if MayBePromoted(old[i.Resource+"_last_0"]) && !i.Disowned {
-			n.wasPromoted[i.Resource] = true
+	snap.Instances = slices.Clone(snap.Instances)
+	for at, i := range snap.Instances {
+		// The executor does not know the role of a service that an older release has left running.
+		if !i.Known() && MayBePromoted(old[i.Resource+"_last_0"]) {
+			snap.Instances[at].Promoted = true
 		}
 	}
 	results := slices.Clone(snap.Results)

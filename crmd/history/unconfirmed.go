@@ -3,11 +3,10 @@
 
 package history
 
-// DropUnconfirmed removes a resource from the result of [Node.Unconfirmed], and forgets the role in its erased history.
+// DropUnconfirmed removes a resource from the result of [Node.Unconfirmed].
 // Call it if a result has shown whether the resource is still running, or if none ever will.
 func (n *Node) DropUnconfirmed(id string) {
 	delete(n.unconfirmed, id)
-	delete(n.wasPromoted, id)
 }
 
 // HasOnlyFailed reports whether all that is known about a resource on this node is that a probe or stop failed.

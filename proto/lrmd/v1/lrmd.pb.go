@@ -441,7 +441,9 @@ type Instance struct {
 	// The cluster has given the resource up.
 	Disowned bool `protobuf:"varint,5,opt,name=disowned,proto3" json:"disowned,omitempty"`
 	// The parameters of the last reload, which a stop must undo too.
-	Reloaded      map[string]string `protobuf:"bytes,6,rep,name=reloaded,proto3" json:"reloaded,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Reloaded map[string]string `protobuf:"bytes,6,rep,name=reloaded,proto3" json:"reloaded,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Set if the resource may be promoted.
+	Promoted      bool `protobuf:"varint,7,opt,name=promoted,proto3" json:"promoted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -516,6 +518,13 @@ func (x *Instance) GetReloaded() map[string]string {
 		return x.Reloaded
 	}
 	return nil
+}
+
+func (x *Instance) GetPromoted() bool {
+	if x != nil {
+		return x.Promoted
+	}
+	return false
 }
 
 // ExecuteRequest holds the operation to queue.
@@ -1833,14 +1842,15 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
 	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
 	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
-	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xec\x02\n" +
+	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\x88\x03\n" +
 	"\bInstance\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
 	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
 	"\x06params\x18\x03 \x03(\v2\x1d.lrmd.v1.Instance.ParamsEntryR\x06params\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
 	"\bdisowned\x18\x05 \x01(\bR\bdisowned\x12;\n" +
-	"\breloaded\x18\x06 \x03(\v2\x1f.lrmd.v1.Instance.ReloadedEntryR\breloaded\x1a9\n" +
+	"\breloaded\x18\x06 \x03(\v2\x1f.lrmd.v1.Instance.ReloadedEntryR\breloaded\x12\x1a\n" +
+	"\bpromoted\x18\a \x01(\bR\bpromoted\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
