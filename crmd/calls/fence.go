@@ -33,7 +33,7 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
-	call := fenceCall{token: ev.Token, req: req}
+	call := fenceCall{token: ev.Token, req: req, at: b.Now.Mono}
 	if n := b.Peers.ByName(ev.Node); n != nil {
 		call.boot = b.Record(n).Boot()
 	}
@@ -101,11 +101,15 @@ func (b *Book) Cleared(id string) {
 func (b *Book) Fenced(e fencing.Event) {
 	var err error
 	if e.State == fencing.StateFailed {
-		err = &crmd.FenceError{Cause: e.Cause, Err: fmt.Errorf("%w: %s of %s: %s", crmd.ErrFencing, e.Action, e.Target, e.Why)}
+		err = fencingError(e)
 	}
 	if f, ok := b.fences[e.ID]; ok {
 		delete(b.fences, e.ID)
-		b.reply(f.token, err)
+		if err == nil && e.Action != "on" && !b.CutsOff(e.Device) {
+			b.awaitDeparture(f, e)
+		} else {
+			b.reply(f.token, err)
+		}
 	}
 	if e.Manual() {
 		for _, t := range b.manuals[strings.ToLower(e.Target)] {
@@ -113,4 +117,8 @@ func (b *Book) Fenced(e fencing.Event) {
 		}
 		delete(b.manuals, strings.ToLower(e.Target))
 	}
+}
+
+func fencingError(e fencing.Event) error {
+	return &crmd.FenceError{Cause: e.Cause, Err: fmt.Errorf("%w: %s of %s: %s", crmd.ErrFencing, e.Action, e.Target, e.Why)}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
@@ -22,12 +23,13 @@ const maxCalls = 1024
 // A Book tracks the API calls that are waiting for a reply from another node.
 type Book struct {
 	*view.Cluster
-	fences  map[string]fenceCall    // keyed by request ID
-	manuals map[string][]step.Token // keyed by target node
-	clears  map[string]step.Token   // keyed by message ID
-	forgets map[string]*forgetCall
-	byID    map[string]string // maps a Forget or Fail message's ID to its key in forgets
-	asks    map[string]askCall
+	fences   map[string]fenceCall // keyed by request ID
+	reported []reportedFencing
+	manuals  map[string][]step.Token // keyed by target node
+	clears   map[string]step.Token   // keyed by message ID
+	forgets  map[string]*forgetCall
+	byID     map[string]string // maps a Forget or Fail message's ID to its key in forgets
+	asks     map[string]askCall
 
 	removals map[step.Token]removal
 }
@@ -35,7 +37,8 @@ type Book struct {
 type fenceCall struct {
 	token step.Token
 	req   wire.FenceRequest
-	boot  string // the target's boot ID at the time of the call, or ""
+	boot  string        // the target's boot ID at the time of the call, or ""
+	at    time.Duration // the time of the call
 }
 
 type askCall struct {
@@ -83,7 +86,7 @@ func (b *Book) Call(ev step.Event) bool {
 	default:
 		return false
 	}
-	if len(b.fences)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
+	if len(b.fences)+len(b.reported)+len(b.forgets)+len(b.manuals)+len(b.clears)+len(b.asks)+len(b.removals) >= maxCalls {
 		b.reply(t, crmd.ErrBusy)
 	} else if err := begin(); err != nil {
 		b.reply(t, err)
@@ -104,6 +107,7 @@ func requireNodeName(node string, begin func() error) func() error {
 func (b *Book) dropCall(t step.Token) {
 	delete(b.removals, t)
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
+	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool { return r.token == t })
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
 	for id, f := range b.forgets {
 		if f.token == t {

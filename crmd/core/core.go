@@ -71,6 +71,7 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 		c.joinGroupIfReady()
 		c.node.Proceed()
 		c.node.ShowRefusal()
+		c.calls.CheckDepartures()
 		c.noteMissedTakeover()
 		if c.dc != nil {
 			c.proceedAsDC()

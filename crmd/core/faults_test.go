@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/transition"
 )
@@ -55,7 +56,7 @@ func (c *cluster) fakeFencingSuccess(int) {
 // hasRecentFalseSuccess reports whether a fence device has just reported a false success. A node
 // that left the ring now would seem to have been fenced.
 func (c *cluster) hasRecentFalseSuccess() bool {
-	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+minLossDetection
+	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+view.MinLossDetection
 }
 
 func (c *cluster) killController(i int) {

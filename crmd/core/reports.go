@@ -18,18 +18,6 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// minLossDetection is the minimum time that the ring is given to notice that a machine was
-// switched off.
-const minLossDetection = 10 * time.Second
-
-// lossDetectionLimit returns how long the ring may take to notice that a machine was switched
-// off. That takes a token timeout and a consensus timeout; the factor allows for a second round
-// if another node fails meanwhile. The new ring may then wait for quorum before it reports the loss.
-func (c *Core) lossDetectionLimit() time.Duration {
-	t := c.view.Timeouts
-	return max(minLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
-}
-
 // applyFencing applies a fencing result to the target's lifecycle record. It returns the result, and sets its Back
 // field if the target has rebooted since the fencing. The "ordered" argument is the time at which the first fence
 // device was told to act, and answeredAt is the time at which the last one reported that the target was off.
@@ -75,8 +63,8 @@ func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 		Event:          e,
 		CutsOff:        v.CutsOff(e.Device),
 		NeedsUnfencing: v.HasCutOff(e),
-		LeaveBy:        v.Now.Mono + c.lossDetectionLimit(),
-		Deadline:       v.Now.Mono + local.FencedLimit + c.lossDetectionLimit(),
+		LeaveBy:        v.Now.Mono + v.LossDetectionLimit(),
+		Deadline:       v.Now.Mono + local.FencedLimit + v.LossDetectionLimit(),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 )
 
@@ -19,7 +20,10 @@ func TestFailedRequestDoesNotInvalidateEarlierFencing(t *testing.T) {
 			dc := c.dc()
 			n := c.nodes[(dc.i+1)%3]
 			dc.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "reboot"})
-			c.waitFor("the device", time.Minute, func() bool { _, done := dc.replies[7777]; return done })
+			c.waitFor("the device", time.Minute, func() bool {
+				events := dc.core.FenceHistory(n.name)
+				return len(events) > 0 && events[0].State == fencing.StateSuccess
+			})
 			if name == "confirmation" {
 				dc.handleEvent(step.ConfirmFenced{Token: 7778, Node: n.name})
 			} else {

@@ -6,12 +6,24 @@ package view
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/messaging"
 )
+
+// MinLossDetection is the minimum time that the ring is given to notice that a machine was switched off.
+const MinLossDetection = 10 * time.Second
+
+// LossDetectionLimit returns how long the ring may take to notice that a machine was switched off. That takes a token
+// timeout and a consensus timeout; the factor allows for a second round if another node fails meanwhile. The new ring
+// may then wait for quorum before it reports the loss.
+func (c *Cluster) LossDetectionLimit() time.Duration {
+	t := c.Timeouts
+	return max(MinLossDetection, 2*(t.Token+t.Consensus)+t.Hold)
+}
 
 // VetFencing turns a successful fencing result into a failure if the result may be out of date. That is the case if
 // another partition may have had quorum since the fencing was ordered, because the target could have rejoined that

@@ -1,0 +1,44 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// Programs such as a lock manager take a successful fencing to mean that the machine is off. That is false while the
+// machine is in the ring, even if the cluster runs nothing there.
+func TestClientIsToldOfSuccessOnlyIfTargetLeavesRing(t *testing.T) {
+	for title, prepare := range map[string]func(*cluster, *simNode){
+		"member":              func(*cluster, *simNode) {},
+		"controller has died": func(c *cluster, n *simNode) { c.killCRM(n.i, time.Hour) },
+		"only in the ring": func(c *cluster, n *simNode) {
+			c.stopAndPowerOff(n.i)
+			c.runFor(10 * time.Second)
+			c.bootWithoutController(n.i)
+			c.runFor(10 * time.Second)
+		},
+	} {
+		for _, lies := range []bool{false, true} {
+			c := formedCluster(t, 640, fencedConfig())
+			c.devicesLie = lies
+			client, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]
+			prepare(c, target)
+			c.noteFencingCause(target.name)
+			client.handleEvent(step.Fence{Token: 7777, Node: target.name, Action: "off"})
+			c.waitFor("the answer", 30*time.Second, func() bool { _, ok := client.replies[7777]; return ok })
+			err := client.replies[7777]
+			isRefuted := errors.Is(err, crmd.ErrFencing) && strings.Contains(err.Error(), "still in the ring")
+			if lies && !isRefuted || !lies && err != nil {
+				t.Errorf("%s: with a lying device = %t, the client is told %v", title, lies, err)
+			}
+		}
+	}
+}
