@@ -47,6 +47,10 @@ func (c *Core) adoptLatestView(latest Info) {
 		if latest.Epoch == 0 || c.cfg.Tracking && !c.cfg.AllowDownscale {
 			expected = max(expected, in.Expected)
 		}
+		if c.cfg.Device.Name != "" && in.Memory != nil && latest.Memory != nil && in.Memory.Full > latest.Memory.Full {
+			// This member has started with a longer nodelist. No quorum rule can keep the added nodes from voting with it.
+			expected = max(expected, in.Memory.Full)
+		}
 		if in.Epoch != latest.Epoch {
 			continue
 		}
@@ -108,6 +112,18 @@ func (c *Core) adoptLatestRules(latest Info) {
 	if c.next.ID.compare(c.rule.ID) <= 0 {
 		c.next = Rule{}
 	}
+}
+
+// restrictVoters creates the first quorum rule if a quorate partition expects fewer votes than some member's nodelist has.
+// That happens when a node restarts with a longer nodelist before a reload. Without a rule, that node and the added nodes
+// could reach the lower quorum, and so could the other members.
+func (c *Core) restrictVoters() {
+	expected := c.nodes[c.cfg.Self].info.Expected
+	if !c.quorate || !c.usesRules() || c.rule.exists() || expected >= c.highestFullVotes() {
+		return
+	}
+	c.rule = Rule{Expected: expected, Voters: c.withMemberVotes(nil)}
+	c.rule.Voters = c.wantedVoters(expected)
 }
 
 // ruleOfOlderRelease builds a [Rule] from the expected votes and tie breaker that a node has announced. It is needed

@@ -161,6 +161,7 @@ func (c *Core) countNewMembership() []Action {
 	// be able to reach quorum.
 	c.accepted = c.isAccepted(c.canShrink() && c.cfg.WaitForAll)
 	out := c.recalculate(nil)
+	c.restrictVoters()
 	// With wait_for_all, a node that loses quorum must wait for all nodes again. Make an exception if the quorum
 	// device has already made other members of this ring quorate. This node then only has to wait for the device's
 	// vote to reach it too.

@@ -132,7 +132,8 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	c.accepted = c.accepted || !c.usesRules()
 	c.applyNodeVotes(cfg)
 	self := c.nodes[c.cfg.Self]
-	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes
+	// A node that has restarted since the file was edited has the new value already, but uses that of the other members.
+	changed := c.cfg.ExpectedVotes != cfg.ExpectedVotes || self.info.Expected < cfg.ExpectedVotes && !c.canShrink()
 	c.cfg.Votes, self.info.Votes = cfg.Votes, cfg.Votes
 	c.settling = true
 	out := []Action{&Tell{}}

@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package quorum
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// configWithNodes returns the configuration of one node in a nodelist with the IDs 1 to size.
+func configWithNodes(self, size messaging.NodeID) Config {
+	cfg := Config{Self: self, Votes: 1, ExpectedVotes: uint32(size), NodeVotes: map[messaging.NodeID]uint32{}}
+	for id := messaging.NodeID(1); id <= size; id++ {
+		cfg.NodeVotes[id] = 1
+	}
+	return cfg
+}
+
+// Nodes are added to the files of a cluster of three. Any members restart, and the cluster may then reload. The network
+// splits in any way before the new nodes start. At most one side may have quorum.
+func TestLongerNodelistNeverLeavesTwoQuorums(t *testing.T) {
+	for size := messaging.NodeID(4); size <= 5; size++ {
+		for restarted := range 1 << 3 {
+			for split := 1; split < 1<<(size-1); split++ {
+				for _, reloads := range []bool{false, true} {
+					for _, device := range []Device{{}, {Name: "device", Votes: 2}} {
+						g := growth{size, restarted, split, reloads, device}
+						if sides := g.quorateSides(t); len(sides) > 1 {
+							t.Errorf("%+v: both of %v have quorum", g, sides)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// A growth is one way to add nodes to a cluster of three.
+type growth struct {
+	size      messaging.NodeID
+	restarted int // a bit for each member that restarts with the longer nodelist
+	split     int // a bit for each node on the first side, which gets the device's vote
+	reloads   bool
+	device    Device
+}
+
+func (g growth) config(self, size messaging.NodeID) Config {
+	cfg := configWithNodes(self, size)
+	cfg.Device = g.device
+	cfg.ExpectedVotes += g.device.Votes
+	return cfg
+}
+
+func (g growth) quorateSides(t *testing.T) []nodeIDs {
+	t.Helper()
+	b, members := newTestCluster(), nodeIDs{1, 2, 3}
+	for _, id := range members {
+		b.start(t, g.config(id, 3), id)
+	}
+	b.installView(members)
+	for _, id := range members {
+		if g.restarted&(1<<(id-1)) != 0 {
+			b.start(t, g.config(id, g.size), id)
+			b.installView(members)
+		}
+	}
+	if g.reloads {
+		reload := func(c *Core) []Action { return c.Reconfigure(g.config(c.cfg.Self, g.size)) }
+		for id, rest := range b.finishRounds(members, b.each(members, reload)) {
+			b.deliverTells(id, rest)
+		}
+		for _, id := range members {
+			if got, want := b.cores[id].Result().ExpectedVotes, g.config(id, g.size).ExpectedVotes; got != want {
+				t.Errorf("%+v: node %d expects %d votes after the reload, want %d", g, id, got, want)
+			}
+		}
+	}
+	var sides [2]nodeIDs
+	for id := messaging.NodeID(1); id <= g.size; id++ {
+		side := 1 - g.split>>(id-1)&1
+		if id > 3 {
+			if slices.ContainsFunc(sides[side], func(m messaging.NodeID) bool { return b.cores[m].cfg.NodeVotes[id] == 0 }) {
+				continue // A member with the old nodelist does not accept the new node.
+			}
+			b.start(t, g.config(id, g.size), id)
+		}
+		b.cores[id].DeviceAnswered(side == 0)
+		sides[side] = append(sides[side], id)
+	}
+	return b.quorateSides(slices.DeleteFunc(sides[:], func(side nodeIDs) bool { return len(side) == 0 })...)
+}
