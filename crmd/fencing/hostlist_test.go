@@ -14,6 +14,7 @@ func TestHostListAppliesOrCausesWarning(t *testing.T) {
 	const ruleForNode2 = `<instance_attributes id="j" score="2">
 		<rule id="r" score="0"><expression id="e" attribute="#uname" operation="eq" value="node1"/></rule>
 		<nvpair id="other" name="pcmk_host_list" value="node2"/></instance_attributes>`
+	const mapWithNode2 = `<instance_attributes id="j"><nvpair id="map" name="pcmk_host_map" value="node1:1;node2:2"/></instance_attributes>`
 	for _, c := range []struct {
 		check, otherSet, warning string
 		fencesNode2              bool
@@ -23,6 +24,7 @@ func TestHostListAppliesOrCausesWarning(t *testing.T) {
 		{check: "none", fencesNode2: true, warning: "f: pcmk_host_list is ignored with pcmk_host_check=none"},
 		{check: "dynamic-list", fencesNode2: true, warning: "f: pcmk_host_list is ignored"},
 		{check: "static-list", otherSet: ruleForNode2, warning: "f is never used for node2"},
+		{check: "static-list", otherSet: mapWithNode2, fencesNode2: true, warning: "f is also used for node2"},
 	} {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config/><nodes/><resources>
 			<primitive id="f" class="stonith" type="fence_x">` + c.otherSet + `<instance_attributes id="i">

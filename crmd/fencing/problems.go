@@ -70,6 +70,13 @@ func (d *Device) warnIgnoredHosts(c *status.Cluster) []string {
 		return []string{fmt.Sprintf("%s: pcmk_host_list is ignored with pcmk_host_check=%s, so the device may be used for "+
 			"other nodes too: remove one of the two parameters", d.ID, check)}
 	}
+	for _, name := range slices.Sorted(maps.Keys(d.Options.HostMap)) {
+		isListed := slices.ContainsFunc(d.Options.HostList, func(listed string) bool { return strings.EqualFold(listed, name) })
+		if len(d.Options.HostList) > 0 && !isListed {
+			return []string{fmt.Sprintf("%s is also used for %s, which is in pcmk_host_map but not in pcmk_host_list: "+
+				"name the same nodes in both parameters", d.ID, name)}
+		}
+	}
 	// The DC selects devices before it knows which node will run them, so it applies no rules about nodes.
 	r := c.FindResource(d.ID, status.MatchBasename)
 	if r == nil {
