@@ -213,6 +213,12 @@ func TestNodeIsNotUnfencedWhileItStillRunsRecoveredResource(t *testing.T) {
 			}
 			c.wantRuns(n, "")
 			n.wantRefusal("r0 is still active")
+			c.dc().handleEvent(step.Fence{Token: 7779, Node: n.name, Action: "on"})
+			c.runFor(10 * time.Second)
+			if err := c.dc().replies[7779]; err == nil || !strings.Contains(err.Error(), "r0 is still active") {
+				c.fatalf("a client's request to unfence the node returned %v", err)
+			}
+			c.wantRuns(n, "")
 		})
 	}
 }

@@ -66,7 +66,11 @@ func (f *fencer) admitRequest(req fencing.Request, needs cib.Version) {
 	case req.Action == "on" && slices.ContainsFunc(f.held, hasSameTarget):
 		f.refuse(req, "the node is being fenced")
 	case req.Action == "on": // A delayed unfencing could undo a later fencing.
-		f.startFencing(req)
+		if why := f.whyNotUnfenceOnRequest(req.Target); why != "" {
+			f.refuse(req, why)
+		} else {
+			f.startFencing(req)
+		}
 	case len(f.held) >= maxHeldRequests:
 		f.refuse(req, "too many fencing requests are waiting; try again")
 	default:

@@ -30,18 +30,43 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 	case !f.MayUnfence():
 		return "this partition has no quorum", false
 	case n != nil && f.joins.phase(n.Member) != join.Confirmed:
-		return "the node has not joined, so its resources are unknown", false
+		return whyUnjoined, false
 	case f.coordinator.TakesDown(a.OnNode), n != nil && f.Record(n).Is(nodes.Unconfirmed, nodes.CutOff):
 		return "the node is being fenced", false
 	}
-	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing, f.unseenNode()
-	switch id := f.staleResource(a, wasCutOff || unseen != ""); {
-	case id == "":
-		return "", false
-	case wasCutOff || unseen == "":
-		return id + " is still active on " + a.OnNode + " and must not regain the disks; stop it there, or reboot the node", true
+	why = f.whyOldCopyIsUnsafe(a.OnNode, a.OnNodeUUID)
+	return why, why != ""
+}
+
+const whyUnjoined = "the node has not joined, so its resources are unknown"
+
+// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "". A node that is in the
+// cluster gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
+// may only be meant to switch on its power, and the cluster cannot know whether it has been rebooted.
+func (f *fencer) whyNotUnfenceOnRequest(target string) string {
+	switch n := f.Peers.ByName(target); {
+	case f.isConnected(target):
+		return f.whyOldCopyIsUnsafe(f.Remote(target), f.Remote(target))
+	case n == nil || !n.Online():
+		return ""
+	case f.Record(n).AwaitsUnfencing && f.joins.phase(n.Member) != join.Confirmed:
+		return whyUnjoined
 	default:
-		return unseen + " has not joined and may have taken over " + id + "; if it is off, run stonith_admin --confirm " + unseen, true
+		return f.whyOldCopyIsUnsafe(n.Name, n.UUID())
+	}
+}
+
+// whyOldCopyIsUnsafe returns a message about a resource that must stop before its node is unfenced, or "" if there is none.
+func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
+	n := f.Peers.ByName(name)
+	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing, f.unseenNode()
+	switch id := f.staleResource(name, uuid, wasCutOff || unseen != ""); {
+	case id == "":
+		return ""
+	case wasCutOff || unseen == "":
+		return id + " is still active on " + name + " and must not regain the disks; stop it there, or reboot the node"
+	default:
+		return unseen + " has not joined and may have taken over " + id + "; if it is off, run stonith_admin --confirm " + unseen
 	}
 }
 
@@ -59,22 +84,22 @@ func (f *fencer) unseenNode() string {
 	return ""
 }
 
-// staleResource returns the ID of an active resource that makes it unsafe to unfence the action's target, or "" if
+// staleResource returns the ID of an active resource that makes it unsafe to unfence the given node, or "" if
 // there is none. Unfencing would reconnect the resource to disks that another node may have used in the meantime. The
 // scheduler normally stops such a resource first, but cannot if the resource is unmanaged.
 //
 // If mayBeCutOff is true, the target may have been fenced from storage, and every active resource that requires
 // unfencing is unsafe. Otherwise a resource is unsafe only if it is also active on another node. A resource whose
 // history was erased counts as active until it is probed.
-func (f *fencer) staleResource(a *graph.Action, mayBeCutOff bool) string {
-	if !mayBeCutOff && !f.Runs(a.OnNodeUUID) {
+func (f *fencer) staleResource(name, uuid string, mayBeCutOff bool) string {
+	if !mayBeCutOff && !f.Runs(uuid) {
 		return ""
 	}
 	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
 	if err != nil {
 		return "" // Unlikely, because the scheduler has just parsed the same CIB.
 	}
-	n := c.FindNode(a.OnNode)
+	n := c.FindNode(name)
 	for todo := slices.Clone(c.Resources); len(todo) > 0; todo = todo[1:] {
 		r := todo[0]
 		todo = append(todo, r.Children...)
