@@ -43,6 +43,8 @@ type service struct {
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster may assume that the service has stopped
 
+	tunings []string // the values of "tune" that a start, migration or reload has given the service
+
 	startedAt time.Duration // when the service started on this machine, or arrived there
 	// These two fields are set if another machine started or promoted the instance while this machine was fenced from
 	// shared storage.
@@ -90,6 +92,7 @@ func (r *agentRun) begin() {
 		takes += r.spec.duration(op.Action)
 		r.applyEarlyEffects()
 	}
+	r.checkReload()
 	fault := r.takeFault()
 	if fault.how == "" && takes > op.Timeout {
 		fault.how = "timeout"

@@ -453,6 +453,10 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 	st := &target.fencingStatus
 	st.requests++
 	boots, resets := target.boots, st.resets
+	var shared *ring
+	if via != nil && via.bus != nil && target.bus != nil && via.bus.ring == target.bus.ring {
+		shared = target.bus.ring
+	}
 	return func(err error) {
 		// Even a failed request justifies a later reset, because it may have had side effects. For
 		// example, the target may have stopped feeding its watchdog.
@@ -460,6 +464,10 @@ func (w *world) onFencingRequested(via, target *machine) func(error) {
 		st.requests--
 		if r := &st.requested; err != nil && r.runner != nil && !sameRing(via, r.runner) {
 			r.outlivesAnswer = true
+		}
+		hasStayed := shared != nil && via.bus != nil && via.bus.ring == shared && target.bus != nil && target.bus.ring == shared
+		if err == nil && hasStayed && !slices.ContainsFunc(w.cfg.circuits, (*circuit).isStorage) {
+			w.fail("G2", "a client is told of a fencing whose target has not left the ring", "%s", target.name)
 		}
 		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > causeExpiry
 		// A watchdog does not reset a node that runs no resources. Watchdog fencing

@@ -96,9 +96,11 @@
 //     machines, and no mandatory ordering constraint is violated. A stop with the wrong parameters
 //     leaves the service running.
 //   - G2: a resource does not start until any lost machine that ran it has been fenced. No
-//     fencing succeeds unless something reset the machine.
+//     fencing succeeds unless something reset the machine, and a client is not told of
+//     success while the target is still in its ring.
 //   - G3: when a fence agent starts or a machine resets itself, there is still a reason for it. No
-//     healthy resource stops after steps that ought to be harmless, such as a refresh.
+//     healthy resource stops after steps that ought to be harmless, such as a refresh. No monitor or
+//     promotion gets a new value of a reloadable parameter before the reload.
 //   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
 //     devices and the ring's timeouts take. This must happen while the faults last, and without help
 //     from an administrator. A DC may wait longer if two conditions hold: its ring lacks a majority

@@ -141,6 +141,13 @@ var mutants = map[string][]edit{
 		{"crmd/fencing/coordinator.go", "sameBoot := ", "$0MUTANT || "},
 	},
 
+	"reload-of-a-monitored-service": {
+		{"pengine/sched/history.go", "func (r *rsc) reload(n *node) {", "$0\nif MUTANT { return }"},
+	},
+	"requested-fencing-with-a-lying-device": {
+		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
+	},
+
 	// The remaining mutants show that the checks of fencing levels and storage fencing can fail.
 	"second-power-strip-fails": {
 		{"crmd/fencing/op.go", "if l := o.levels[0]; l.currentStep().lenient", "$0 || MUTANT"},

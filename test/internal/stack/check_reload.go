@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "slices"
+
+// checkReload fails if a recurring monitor or a promotion gets a value of the reloadable parameter that the service has
+// never been given. Such an operation can fail although the service is healthy. Call it when an agent begins.
+func (r *agentRun) checkReload() {
+	s, value := r.m.services[r.op.Resource], r.op.Params["tune"]
+	if !s.active() {
+		return
+	}
+	switch actionName(r.op) {
+	case "start", "migrate_from", "reload", "reload-agent":
+		s.tunings = append(s.tunings, value)
+	case "monitor", "promote":
+		if !s.forgotten && !slices.Contains(s.tunings, value) {
+			r.w.fail("G3", "an operation gets a new parameter before the reload", "%s of %s on %s", r.op.Action, s.name, r.m.name)
+		}
+	}
+}
