@@ -27,7 +27,9 @@ func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
 	dc := c.dc()
 	target := c.otherNode(dc)
 	c.Fence().Lie(true)
-	c.run(dc, "stonith_admin", "--reboot", target.Name)
+	if r := c.try(dc, "stonith_admin", "--reboot", target.Name); !strings.Contains(r.Stdout+r.Stderr, "still in the ring") || r.Code == 0 {
+		t.Errorf("the request for a node that stays in the ring returned %+v", r)
+	}
 	state := func() string {
 		return strings.TrimSpace(c.run(target, "systemctl", "show", "-P", "ActiveState", "-P", "ExecMainStatus", "quorate-crmd"))
 	}

@@ -4,10 +4,13 @@
 package safety
 
 import (
+	"errors"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // An administrator must be able to fence a node because its daemons hang, and to fence while others are stopped.
@@ -42,10 +45,16 @@ func TestRequestFencesImpairedNode(t *testing.T) {
 			c.awaitService(2)
 			c.awaitIdle(1)
 			tc.fault(c)
-			began := time.Now()
-			_, err := c.try(1, "stonith_admin --reboot node2")
-			t.Log(time.Since(began), c.fencings())
-			c.check(err)
+			before := c.fencings()
+			request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node2")
+			lab.Until(t, limit, "the device has run", func() error {
+				if c.fencings() == before {
+					return errors.New("the device has not run")
+				}
+				return nil
+			})
+			c.powerOff(2)
+			c.check(request.Wait())
 		})
 	}
 }
