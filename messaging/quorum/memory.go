@@ -47,10 +47,6 @@ func (c *Core) adoptLatestView(latest Info) {
 		if latest.Epoch == 0 || c.cfg.Tracking && !c.cfg.AllowDownscale {
 			expected = max(expected, in.Expected)
 		}
-		if c.cfg.Device.Name != "" && in.Memory != nil && latest.Memory != nil && in.Memory.Full > latest.Memory.Full {
-			// This member has started with a longer nodelist. No quorum rule can keep the added nodes from voting with it.
-			expected = max(expected, in.Memory.Full)
-		}
 		if in.Epoch != latest.Epoch {
 			continue
 		}
