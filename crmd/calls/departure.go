@@ -20,16 +20,13 @@ const timerDeparture = "departure"
 // A reportedFencing is a client's fencing request for which a device has reported success.
 type reportedFencing struct {
 	fenceCall
-	result   fencing.Event
-	deadline time.Duration // the time by which the ring would notice that the target is off
+	result fencing.Event
+	at     time.Duration // when the result arrived
 }
 
 // awaitDeparture postpones the reply to a call until its target has left the ring.
 func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
-	if orderedAt, ok := b.Fences.OrderedAt(result.ID); ok {
-		call.at = max(call.at, orderedAt)
-	}
-	b.reported = append(b.reported, reportedFencing{call, result, b.Now.Mono + b.LossDetectionLimit()})
+	b.reported = append(b.reported, reportedFencing{call, result, b.Now.Mono})
 	b.CheckDepartures()
 }
 
@@ -38,10 +35,10 @@ func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
 func (b *Book) CheckDepartures() {
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool {
 		e := r.result
-		switch n := b.Peers.ByName(e.Target); {
-		case n == nil || !b.Record(n).InRingSince(r.at) || b.Record(n).Outlived(r.boot):
+		switch {
+		case b.hasDeparted(r.fenceCall):
 			b.reply(r.token, nil)
-		case b.Now.Mono >= r.deadline:
+		case b.Now.Mono >= r.at+b.LossDetectionLimit():
 			e.Why = "device " + e.Device + " reported success, but the node is still in the ring; " +
 				"check the device, or switch the machine off by hand"
 			b.reply(r.token, fencingError(e))
@@ -51,6 +48,18 @@ func (b *Book) CheckDepartures() {
 		return true
 	})
 	if len(b.reported) > 0 {
-		b.Emit(step.SetTimer{Name: timerDeparture, At: b.reported[0].deadline})
+		b.Emit(step.SetTimer{Name: timerDeparture, At: b.reported[0].at + b.LossDetectionLimit()})
 	}
+}
+
+// hasDeparted reports whether the target of a call has left the ring since the call, as far as this node can tell.
+//
+// A machine that reboots within the token timeout is never missing from the ring. Its return only causes a new ring with the
+// same members. Any new ring therefore counts, unless the target still has the controller that it had before.
+func (b *Book) hasDeparted(call fenceCall) bool {
+	n := b.Peers.ByName(call.req.Target)
+	if n == nil || !n.Ring || b.Record(n).Outlived(call.boot) {
+		return true
+	}
+	return b.Quorum.Ring != call.ring && (!n.Online() || n.Member != call.controller)
 }

@@ -33,9 +33,9 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
-	call := fenceCall{token: ev.Token, req: req, at: b.Now.Mono}
+	call := fenceCall{token: ev.Token, req: req, ring: b.Quorum.Ring}
 	if n := b.Peers.ByName(ev.Node); n != nil {
-		call.boot = b.Record(n).Boot()
+		call.boot, call.controller = b.Record(n).Boot(), n.Member
 	}
 	b.fences[req.ID] = call
 	if b.DC != (messaging.MemberID{}) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/peer"
@@ -37,8 +36,11 @@ type Book struct {
 type fenceCall struct {
 	token step.Token
 	req   wire.FenceRequest
-	boot  string        // the target's boot ID at the time of the call, or ""
-	at    time.Duration // the time of the call
+
+	// The following fields describe the time of the call.
+	ring       messaging.RingID
+	boot       string             // the target's boot ID, or ""
+	controller messaging.MemberID // the target's controller, if it had one
 }
 
 type askCall struct {

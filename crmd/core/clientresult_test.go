@@ -42,3 +42,22 @@ func TestClientIsToldOfSuccessOnlyIfTargetLeavesRing(t *testing.T) {
 		}
 	}
 }
+
+// The target reboots so quickly that it is never missing from the ring, and does not start its controller.
+func TestClientIsToldOfSuccessAfterQuickReboot(t *testing.T) {
+	c := formedCluster(t, 641, fencedConfig())
+	c.devicesLie = true
+	client, target := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3]
+	c.stopAndPowerOff(target.i)
+	c.runFor(10 * time.Second)
+	c.bootWithoutController(target.i)
+	c.runFor(10 * time.Second)
+	c.noteFencingCause(target.name)
+	client.handleEvent(step.Fence{Token: 7777, Node: target.name, Action: "reboot"})
+	c.runFor(2 * time.Second)
+	c.bootWithoutController(target.i)
+	c.waitFor("the answer", 30*time.Second, func() bool { _, ok := client.replies[7777]; return ok })
+	if err := client.replies[7777]; err != nil {
+		t.Error(err)
+	}
+}

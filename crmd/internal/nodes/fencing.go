@@ -91,9 +91,6 @@ func (r *Record) endReport(now time.Duration) {
 // JoinedAfter reports whether a controller of the node has completed a join after the given time.
 func (r *Record) JoinedAfter(at time.Duration) bool { return r.identity.joinedAt > at }
 
-// InRingSince reports whether the node has been in the ring without interruption since the given time.
-func (r *Record) InRingSince(at time.Duration) bool { return r.inRing && r.identity.enteredAt <= at }
-
 // OnlyReenteredAfter reports whether the node returned to the ring after the given time, but its controller has not
 // joined the cluster since that time.
 func (r *Record) OnlyReenteredAfter(at time.Duration) bool {
