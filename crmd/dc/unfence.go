@@ -41,13 +41,13 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 const whyUnjoined = "the node has not joined, so its resources are unknown"
 
 // whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "". A node that is in the
-// cluster gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
+// ring gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
 // may only be meant to switch on its power, and the cluster cannot know whether it has been rebooted.
 func (f *fencer) whyNotUnfenceOnRequest(target string) string {
 	switch n := f.Peers.ByName(target); {
 	case f.isConnected(target):
 		return f.whyOldCopyIsUnsafe(f.Remote(target), f.Remote(target))
-	case n == nil || !n.Online():
+	case n == nil || !n.Ring:
 		return ""
 	case f.Record(n).AwaitsUnfencing && f.joins.phase(n.Member) != join.Confirmed:
 		return whyUnjoined
