@@ -236,6 +236,7 @@ func (m Instances) Suspect(names ...string) {
 func (m Instances) Merge(list ...Instance) {
 	for _, i := range list {
 		if i.Known() || !m[i.Resource].Known() {
+			i.Promoted = i.Promoted || !i.Known() && m[i.Resource].Promoted // A mere suspicion says nothing about the role.
 			m[i.Resource] = i
 		}
 	}

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package history
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// An older release has left a promoted instance running, so only the CIB has its role. The role must survive a failed probe,
+// also if the history is erased and the executor restarts before that probe.
+func TestRoleLeftByOlderReleaseSurvivesExecutorRestart(t *testing.T) {
+	for title, restarts := range map[string]bool{"control": false, "restart": true} {
+		t.Run(title, func(t *testing.T) {
+			state := document.New("node_state", "id", "1")
+			document.Add(state, "lrm_rsc_op", "id", "db_last_0", "operation", "promote", "rc-code", "0")
+			snap := lrmd.Snapshot{Instances: []lrmd.Instance{{Resource: "db"}}}
+			n := NewNode("1", "node1")
+			n.Restore(snap, state)
+			if restarts {
+				n.Restore(snap, nil)
+			}
+			op := lrmd.Op{Resource: "db", Action: "monitor", Agent: lrmd.Agent{Class: "ocf", Provider: "test", Type: "db"}}
+			n.Add(lrmd.Result{Op: op, CallID: 1, ExitCode: outcome.GenericError}, OriginUpdate, nil)
+			if !MayBePromoted(n.Resource("db").Last()) {
+				t.Error("the instance no longer counts as promoted")
+			}
+		})
+	}
+}
