@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd"
 	"github.com/quorate/quorate/crmd/step"
 )
@@ -30,7 +31,9 @@ func (l *Node) ShowRefusal() {
 	if l.Root == nil || l.joined == 0 {
 		return
 	}
-	if !l.lacksQuorum() && l.records.inUse {
+	// The status already shows that a partition has no quorum. But one node can lack a quorum device's vote while the DC has it.
+	isPlannedFor := !l.lacksQuorum() || document.Get(l.Root, "have-quorum") == "1"
+	if isPlannedFor && l.records.inUse {
 		why = l.whyNotProtected()
 	}
 	shown := l.Seen.Attr(l.uuid, crmd.AttrStartsRefused)
