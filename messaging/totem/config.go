@@ -79,7 +79,7 @@ type Config struct {
 	// corosync's packets are up to 64 KiB long, whereas Quorate's fit the network MTU.
 	Window int
 	// MaxMessages bounds the packets that one node sends in one token visit;
-	// corosync's default is 17.
+	// corosync's default is 17. A node sends fewer while the network is too slow for that many.
 	MaxMessages int
 	// MissCount is the number of token visits after which a missing message is
 	// requested. At least MissTime must also have passed.

@@ -331,6 +331,9 @@ func TestFlowControlRespectsWindowSize(t *testing.T) {
 		cfg.MaxMessages = rapid.IntRange(1, 40).Draw(t, "max")
 		n := rapid.IntRange(1, 8).Draw(t, "nodes")
 		flows := make([]flow, n)
+		for i := range flows {
+			flows[i].pace.burst = rapid.IntRange(0, 50).Draw(t, "burst")
+		}
 		last := make([]int, n)
 		var k wire.Token
 		for range 10 {

@@ -13,6 +13,7 @@ type flow struct {
 	again    bool // this node has already sent packets during the current token visit
 	backlog  int  // packets that were waiting to be sent at the previous token visit
 	backlogN int  // packets queued at this visit
+	pace     pace
 }
 
 // startVisit starts a new token visit.
@@ -21,7 +22,7 @@ func (f *flow) startVisit() { f.again = false }
 // sendAllowance returns how many packets may be sent now. It may be called several times in
 // one visit.
 func (f *flow) sendAllowance(t *wire.Token, backlog int, cfg *Config) int {
-	most := cfg.MaxMessages
+	most := f.pace.limit(cfg)
 	if f.again {
 		most -= f.sent
 	}

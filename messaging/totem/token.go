@@ -75,6 +75,7 @@ func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 func (c *Core) acceptToken(t *wire.Token) {
 	c.stats.TokensReceived++
 	c.graceUsed, c.patient, c.forgiven = false, false, 0
+	c.flow.pace.measure(c.now, c.flow.sent, c.now-c.passedAt, &c.cfg)
 	c.flow.startVisit()
 	c.stayEnd = c.now + min(maxTokenStay, c.cfg.Hold/2)
 	c.lossy = max(c.lossy-1, 0)
