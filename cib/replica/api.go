@@ -16,12 +16,14 @@ import (
 
 // Limits and timeouts of the replication state machine.
 const (
-	PartSize   = 512 << 10 // maximum size of one chunk of a document, in bytes
-	maxParts   = 1024
-	maxHeld    = 100_000   // maximum number of requests held during a synchronization
-	maxHeldLen = 256 << 20 // maximum total size of the held requests, in bytes
-	checkEvery = 128       // number of writes between digest comparisons
-	maxPatch   = 64 << 10
+	PartSize = 512 << 10 // maximum size of one chunk of a document, in bytes
+	// minPartSize is the size of a chunk unless the document would have too many. Only a whole chunk counts as progress.
+	minPartSize = 32 << 10
+	maxParts    = 1024
+	maxHeld     = 100_000   // maximum number of requests held during a synchronization
+	maxHeldLen  = 256 << 20 // maximum total size of the held requests, in bytes
+	checkEvery  = 128       // number of writes between digest comparisons
+	maxPatch    = 64 << 10
 
 	// TickEvery is the interval between [Tick] events. Two timeouts of a synchronization are counted in
 	// ticks. After skipAfter ticks, the group stops waiting for members that have not described their
@@ -30,6 +32,7 @@ const (
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
+	maxSyncBackoff   = 3 // how often restarts may double restartSyncAfter
 	// ticketWaitTicks applies to a replica that restarts from a snapshot with a granted ticket. It is how long the
 	// replica waits for the other members of its former group. The wait must end before the controller stops waiting
 	// for the CIB.

@@ -22,6 +22,8 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
+	// The restarts field counts the stalled transfers since the last complete synchronization.
+	restarts int
 	// The standIns field holds a substitute [statement] for each unresponsive member. The substitute is copied
 	// from a member that has the same document, and carries the unresponsive member's attributes. It is used only
 	// to restore those attributes.
@@ -68,11 +70,14 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 			again = append(again, o)
 		}
 	}
-	st := c.makeStatement(sameGroup)
+	st, restarts := c.makeStatement(sameGroup), c.sync.restarts
+	if c.sync.chosen != nil && c.sync.ticks >= restartSyncAfter/2 {
+		restarts++ // The members' ticks are not aligned, so another member may have given up first.
+	}
 	c.mode, c.tag = ModeMeeting, tag
 	c.sync = syncState{
 		states: statements{}, standIns: statements{}, out: map[messaging.MemberID]protocol.Range{},
-		unsent: &st,
+		unsent: &st, restarts: restarts,
 	}
 	if c.resume == nil || st.Resumed {
 		c.sendStatement()
@@ -194,7 +199,8 @@ func (c *Core) tryChoose() {
 func (c *Core) checkSyncProgress() {
 	c.sync.ticks++
 	if c.sync.chosen != nil {
-		if c.sync.ticks%restartSyncAfter == 0 {
+		// Each restart doubles the wait, in case the links are too slow for it.
+		if c.sync.ticks%(restartSyncAfter<<min(c.sync.restarts, maxSyncBackoff)) == 0 {
 			c.notice(1, "restarting CIB synchronization because the chosen nodes did not deliver a usable CIB in time",
 				"config_from", c.sync.chosen.config.Node, "status_from", c.sync.chosen.status.Node)
 			c.send(message{Kind: kindResync, Tag: c.tag})
@@ -312,9 +318,10 @@ func withoutStatus(root *etree.Element) *etree.Element {
 }
 
 func (c *Core) sendPart(status bool, data []byte) {
-	total := max(1, (len(data)+PartSize-1)/PartSize)
+	size := min(max(minPartSize, (len(data)+maxParts-1)/maxParts), PartSize)
+	total := max(1, (len(data)+size-1)/size)
 	for i := range total {
-		piece := data[i*PartSize : min(len(data), (i+1)*PartSize)]
+		piece := data[i*size : min(len(data), (i+1)*size)]
 		c.send(message{Kind: kindPart, Tag: c.tag, Part: &part{Status: status, Index: i, Total: total, Data: piece}})
 	}
 }
