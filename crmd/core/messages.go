@@ -70,6 +70,9 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		c.node.OnRetractionSeen(from, m.Answer)
 	case m.Forgotten != nil:
 		c.calls.OnForgotten(m.Forgotten)
+		if c.dc != nil {
+			c.dc.OnForgotten(m.Forgotten)
+		}
 	default:
 		c.recordDeviceRun(from, n, m)
 		c.messageToNode(from, m)

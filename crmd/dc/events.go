@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -107,3 +108,6 @@ func (d *Controller) FenceDescribed() {
 // FenceHistoryCleared requests a scheduler run after the fencing history was cleared. The history may have explained
 // why a recovery is blocked. If the recovery is still blocked, the new transition adds that explanation again.
 func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }
+
+// OnForgotten handles a node's answer to a request to erase the history of a resource.
+func (d *Controller) OnForgotten(f *wire.Forgotten) { d.states.onForgotten(f.ID) }

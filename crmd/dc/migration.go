@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/activelist"
+	"github.com/quorate/quorate/messaging"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -43,6 +44,10 @@ type migration struct {
 	target   string // node name
 	fenced   bool   // the source was fenced, needs no fencing (see isWrittenOff), or lost its migrate_to record
 	listed   bool   // the migration is listed in the source's unprobedAttr
+
+	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
+	askedOf  messaging.MemberID // the controller to which that message was sent
+	answered bool               // the target has forgotten its history
 }
 
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
@@ -170,7 +175,10 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 	if document.Get(record, "operation") != "migrate_to" {
 		return
 	}
-	m := migration{resource: resource, source: source, target: document.Get(record, "migrate_target")}
+	s.noteUnfinished(migration{resource: resource, source: source, target: document.Get(record, "migrate_target")})
+}
+
+func (s *nodeStates) noteUnfinished(m migration) {
 	if !slices.Contains(s.unfinished, m) {
 		s.unfinished = append(s.unfinished, m)
 	}
@@ -190,6 +198,12 @@ func (s *nodeStates) findErasedMigrations() {
 			s.readUnprobed(state)
 			for rsc := range document.All(state, "lrm_resource") {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
+			}
+		}
+		// A record may have been written and erased while no DC was watching.
+		for _, o := range s.MigrationOrders {
+			if !s.hasArrived(o) {
+				s.noteUnfinished(migration{resource: o.Resource, source: o.Source, target: o.Target})
 			}
 		}
 	}
@@ -273,7 +287,7 @@ func (s *nodeStates) reprobeTargets() {
 			waiting = append(waiting, m)
 			continue
 		}
-		done := s.reprobe(m)
+		done := s.reprobe(&m)
 		if done && m.listed || !done && !m.listed {
 			changed = append(changed, m.source)
 		}
@@ -294,7 +308,9 @@ func (s *nodeStates) readUnprobed(state *etree.Element) {
 	for entry := range strings.FieldsSeq(document.Get(state, unprobedAttr)) {
 		resource, target, _ := strings.Cut(entry, "=")
 		m := migration{resource: resource, source: document.ID(state), target: target, fenced: true}
-		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool { return o == m })
+		s.migrations = slices.DeleteFunc(s.migrations, func(o migration) bool {
+			return o.fenced && o.resource == m.resource && o.source == m.source && o.target == m.target
+		})
 		m.listed = true
 		s.migrations = append(s.migrations, m)
 	}
@@ -317,7 +333,10 @@ func (s *nodeStates) writeUnprobed(source string) {
 
 // reprobe deletes a resource's history on the migration target if that history says that
 // the resource is stopped. It returns false if it must be called again later.
-func (s *nodeStates) reprobe(m migration) (done bool) {
+//
+// The deletion is complete only when the target's controller has confirmed it. If that controller is replaced first, its
+// successor writes the old history back when it joins.
+func (s *nodeStates) reprobe(m *migration) (done bool) {
 	uuid := attrs.NodeID(s.Root, m.target)
 	node, remote := s.controllerOf(m.target)
 	if remote != "" {
@@ -325,14 +344,24 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	}
 	records := s.HistoryOf(uuid, m.resource)
 	last := history.Last(records)
+	hasJoined := node != nil && node.Online() && s.joins.phase(node.Member) == join.Confirmed
+	if !hasJoined || node.Member != m.askedOf {
+		m.request = ""
+	}
 	switch {
-	case last == nil, history.AgentOf(records).IsConnection():
+	case m.answered, history.AgentOf(records).IsConnection():
+		return true
+	case m.request != "":
+		return false
+	case !hasJoined && node != nil && node.Ring && !s.Record(node).ExpectedDown():
+		return false // the join will replace the history
+	case last == nil:
 		return true
 	case history.IsPending(last):
 		return false // the operation may have checked the resource before the migration finished
 	case history.Runs(last):
 		return true
-	case node == nil || !node.Online() || s.joins.phase(node.Member) != join.Confirmed:
+	case !hasJoined:
 		return false
 	case remote != "" && history.IsPending(history.Last(s.HistoryOf(node.UUID(), remote))):
 		return false // the node is not connected yet, and would write the history back
@@ -340,11 +369,19 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	s.Log(step.Warn, "probing the target of a live migration because the resource history of the source node was lost",
 		"resource", m.resource, "target", m.target)
 	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)
-	// The target must forget the history too, or its next join would write the history
-	// back.
-	s.Send(&wire.Message{Forget: &wire.Forget{ID: s.Cfg.NewID(), To: node.ID, Resource: m.resource, Remote: remote}})
+	m.request, m.askedOf = s.Cfg.NewID(), node.Member
+	s.Send(&wire.Message{Forget: &wire.Forget{ID: m.request, To: node.ID, Resource: m.resource, Remote: remote}})
 	s.transitions.invalidate(m.resource + " may have migrated to " + m.target)
-	return true
+	return false
+}
+
+// onForgotten handles a node's answer to the message that [nodeStates.reprobe] has sent.
+func (s *nodeStates) onForgotten(id string) {
+	for i, m := range s.migrations {
+		if id != "" && m.request == id {
+			s.migrations[i].answered = true
+		}
+	}
 }
 
 // controllerOf returns the cluster node whose controller keeps the named node's operation history,

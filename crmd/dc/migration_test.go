@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
 )
 
@@ -44,9 +45,25 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	second.joins.round.Confirm(n.Member, id)
 	second.states.reprobeTargets()
 	got := writesOf(second.Take())
-	_, after, deleted := strings.Cut(got, strings.TrimPrefix(view.HistoryPath("2", "vm"), "/cib"))
-	if !deleted || !strings.Contains(after, `unprobed_migrations=""`) {
-		t.Errorf("the next DC must delete the target's history and then the note, but writes:\n%s", got)
+	if !strings.Contains(got, strings.TrimPrefix(view.HistoryPath("2", "vm"), "/cib")) || strings.Contains(got, "unprobed_migrations") {
+		t.Fatalf("the next DC must delete the target's history and keep the note, but writes:\n%s", got)
+	}
+	second.OnForgotten(&wire.Forgotten{ID: second.states.migrations[0].request})
+	second.states.reprobeTargets()
+	if got := writesOf(second.Take()); !strings.Contains(got, `unprobed_migrations=""`) {
+		t.Errorf("the next DC must delete the note once the target has answered, but writes:\n%s", got)
+	}
+}
+
+// The source's record was erased before this DC took over, so only the order shows the migration.
+func TestNextDCFindsMigrationWhoseRecordWasErased(t *testing.T) {
+	d := controllerWith(t, `<node_state id="3" uname="node3"/><node_state id="2" uname="node2"><lrm id="2"><lrm_resources>`+
+		`<lrm_resource id="vm"><lrm_rsc_op id="vm_last_0" operation="monitor" call-id="5" rc-code="7" op-status="0"/>`+
+		`</lrm_resource></lrm_resources></lrm></node_state>`)
+	d.MigrationOrders = []view.MigrationOrder{{Resource: "vm", Source: "3", Target: "node2"}}
+	d.states.findErasedMigrations()
+	if got := d.states.migrations; len(got) != 1 || !got[0].fenced || got[0].target != "node2" {
+		t.Errorf("got the migrations %+v, want one whose target is to be probed", got)
 	}
 }
 

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// A probe of the target that runs before migrate_to has ended would miss the service.
+func TestRefreshedTargetIsNotProbedDuringMigration(t *testing.T) {
+	for title, meta := range map[string]string{
+		"primitive": "",
+		"clone":     "\nclone many svc meta clone-max=1",
+		"group":     "\ngroup many svc",
+	} {
+		t.Run(title, func(t *testing.T) {
+			placed := "many"
+			if meta == "" {
+				placed = "svc"
+			}
+			c := newHookedCluster(t, hookedService+"meta allow-migrate=true"+meta+"\nlocation home "+placed+" 100: node1")
+			defer c.logActions()
+			c.awaitService(1)
+			c.write("hook-migrate_to-node1", 0o644, awaitResume)
+			c.loadConfig(1, "location home "+placed+" 100: node3")
+			c.awaitCreation("ran-migrate_to-node1")
+			c.run(1, "crm_resource --refresh -r svc -N node3")
+			c.pause(4 * time.Second)
+			if _, later, _ := strings.Cut(c.read("actions.log"), "migrate_to"); strings.Contains(later, "monitor node3") {
+				t.Error("the target was probed while migrate_to was running")
+			}
+			c.write("resume", 0o644, "")
+			c.awaitIdle(1)
+			c.awaitService(3)
+		})
+	}
+}
