@@ -247,7 +247,11 @@ func (r *rsc) reload(n *node) {
 	r.mark(reloading)
 	a := r.taskAction(taskReload, n, false)
 	a.setReason("resource definition change", false)
-	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: relOrdered | relThenCancelsFirst})
+	beforeStop := relOrdered | relThenCancelsFirst
+	if r.s.c.IsRunByQuorate() {
+		beforeStop |= relIfOnSameNode // The final stop on the source of a finished migration leaves the resource running.
+	}
+	r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(taskStop), rel: beforeStop})
 	// Pacemaker also lets a demotion cancel the reload, and does not order a promotion after it. A monitor or promotion can
 	// then get the new parameters while the instance still runs with the old ones, and fail.
 	if !r.s.c.IsRunByQuorate() {

@@ -58,9 +58,10 @@ func (r *rsc) parseRecurringOp(e *etree.Element) (op recurringOp, ok bool) {
 	return op, id != "" && r.Operation(op.name, op.interval, false) != nil
 }
 
-// createRecurringActions creates the recurring actions of the resource.
+// createRecurringActions creates the recurring actions of the resource. An unmanaged resource gets none while it is being
+// probed, because an administrator may have moved it. The monitor would then record a failure.
 func (r *rsc) createRecurringActions() {
-	if r.Any(status.Blocked|status.InMaintenance) || r.hasUnknownDefinition() {
+	if r.Any(status.Blocked|status.InMaintenance) || r.hasUnknownDefinition() || r.Is(status.ProbePending) && !r.Is(status.Managed) {
 		return
 	}
 	var start *action

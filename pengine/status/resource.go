@@ -54,6 +54,7 @@ const (
 	DemotePending
 	ConnectFailed // a connection whose start has failed on some node
 	DemoteFailed  // the instance could not be demoted, so it may be promoted until it has stopped
+	ProbePending  // a probe or reload of the active resource is running
 )
 
 // MultipleActive defines how to recover a resource that is active on more than one node.

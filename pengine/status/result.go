@@ -418,8 +418,11 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	switch h.task {
 	case "monitor":
 		// A pending reload is recorded as a probe that expects success, and overwrites the start in the history.
-		if h.intervalMS == 0 && h.target == ExitOK && r.Role < RoleStarted && h.c.IsRunByQuorate() {
-			r.setActive()
+		if h.intervalMS == 0 && h.target == ExitOK && h.c.IsRunByQuorate() {
+			r.Set(ProbePending)
+			if r.Role < RoleStarted {
+				r.setActive()
+			}
 		}
 	case "start":
 		r.Set(StartPending)
