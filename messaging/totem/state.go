@@ -112,7 +112,7 @@ func (c *Core) archiveOrdering(a *archive) {
 	nums(a, &c.tokenSeq, &c.lastSeq, &c.lastAru, &c.lastMine, &c.storedSeq, &c.installSeq)
 	nums(a, &c.unchanged, &c.aruCount, &c.flow.sent, &c.flow.backlog, &c.flow.backlogN, &c.flagCount, &c.rotations)
 	nums(a, &c.resent, &c.lossy, &c.flow.pace.burst)
-	num(a, &c.flow.pace.measuredAt)
+	nums(a, &c.flow.pace.measuredAt, &c.flow.pace.shortest)
 	nums(a, &c.aruSince, &c.spoke, &c.stayEnd, &c.resentSince, &c.passedAt)
 	a.bytes(&c.stored)
 	num(a, &c.storedTo)
