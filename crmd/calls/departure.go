@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/messaging"
 )
 
 // A client that asks for a fencing needs more than the cluster does. The cluster can recover once the target runs no
@@ -33,6 +34,7 @@ func (b *Book) awaitDeparture(call fenceCall, result fencing.Event) {
 // CheckDepartures replies to the fencing calls whose targets have left the ring, or have failed to do so in time. Call it
 // after each event.
 func (b *Book) CheckDepartures() {
+	b.observeRing()
 	b.reported = slices.DeleteFunc(b.reported, func(r reportedFencing) bool {
 		e := r.result
 		switch {
@@ -52,14 +54,41 @@ func (b *Book) CheckDepartures() {
 	}
 }
 
-// hasDeparted reports whether the target of a call has left the ring since the call, as far as this node can tell.
+// observeRing marks the calls whose targets may have rebooted when the ring changed.
 //
 // A machine that reboots within the token timeout is never missing from the ring. Its return only causes a new ring with the
-// same members. Any new ring therefore counts, unless the target still has the controller that it had before.
+// same members, so such a ring counts for every target.
+func (b *Book) observeRing() {
+	if b.ring == b.Quorum.Ring {
+		return
+	}
+	var members []messaging.NodeID
+	for _, n := range b.Quorum.Nodes {
+		if n.Member {
+			members = append(members, n.ID)
+		}
+	}
+	before := b.members
+	b.ring, b.members = b.Quorum.Ring, members
+	mark := func(call fenceCall) fenceCall {
+		n := b.Peers.ByName(call.req.Target)
+		hasStayed := n != nil && slices.Contains(before, n.ID) && slices.Contains(members, n.ID)
+		call.mayHaveRebooted = call.mayHaveRebooted || !hasStayed || slices.Equal(before, members)
+		return call
+	}
+	for id, call := range b.fences { // any order: each call is updated independently
+		b.fences[id] = mark(call)
+	}
+	for i, r := range b.reported {
+		b.reported[i].fenceCall = mark(r.fenceCall)
+	}
+}
+
+// hasDeparted reports whether the target of a call has left the ring since the call, as far as this node can tell.
 func (b *Book) hasDeparted(call fenceCall) bool {
 	n := b.Peers.ByName(call.req.Target)
 	if n == nil || !n.Ring || b.Record(n).Outlived(call.boot) {
 		return true
 	}
-	return b.Quorum.Ring != call.ring && (!n.Online() || n.Member != call.controller)
+	return call.mayHaveRebooted && (!n.Online() || n.Member != call.controller)
 }

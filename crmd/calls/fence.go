@@ -33,7 +33,7 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	if ev.Tag != "" {
 		req.Client += fmt.Sprintf(".%.*s", maxTag, quote.Line(ev.Tag))
 	}
-	call := fenceCall{token: ev.Token, req: req, ring: b.Quorum.Ring}
+	call := fenceCall{token: ev.Token, req: req}
 	if n := b.Peers.ByName(ev.Node); n != nil {
 		call.boot, call.controller = b.Record(n).Boot(), n.Member
 	}

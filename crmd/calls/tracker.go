@@ -31,6 +31,9 @@ type Book struct {
 	asks     map[string]askCall
 
 	removals map[step.Token]removal
+
+	ring    messaging.RingID   // the last ring that [Book.observeRing] has seen
+	members []messaging.NodeID // the members of that ring
 }
 
 type fenceCall struct {
@@ -38,9 +41,10 @@ type fenceCall struct {
 	req   wire.FenceRequest
 
 	// The following fields describe the time of the call.
-	ring       messaging.RingID
 	boot       string             // the target's boot ID, or ""
 	controller messaging.MemberID // the target's controller, if it had one
+
+	mayHaveRebooted bool // see [Book.observeRing]
 }
 
 type askCall struct {
