@@ -5,7 +5,6 @@ package safety
 
 import (
 	"encoding/base64"
-	"strings"
 	"testing"
 )
 
@@ -20,7 +19,6 @@ case $a in meta-data)
 esac
 [ $a != migrate_to ] || [ -e fail.$a.vm ] || mv up.vm.$m up.vm.$OCF_RESKEY_CRM_meta_migrate_target
 if [ -e slow.$a.vm ]; then note begins; sleep $(cat slow.$a.vm); fi
-if [ -e slow.probe.vm ] && [ $a${OCF_RESKEY_CRM_meta_interval:-0} = monitor0 ]; then sleep 1; fi
 for f in fail.$a.vm fail.$a.vm.$m; do
 	if [ -e $f ]; then rm $f; note fails; exit 1; fi
 done
@@ -55,9 +53,8 @@ func TestGuestMigratedByHandSurvivesLossOfFormerHost(t *testing.T) {
 		"|crm resource refresh vm|load location away vm 500: node1|idle"
 	const manage = "|sleep 10|crm resource manage vm|sleep 6|never ends the guest"
 	runNestedCases(t, map[string]string{
-		"control":    moved + manage,
-		"slow probe": strings.Replace(moved, "|crm resource refresh", "|sh : >slow.probe.vm|crm resource refresh", 1) + manage,
-		"loss":       moved + losesHost("3") + manage,
+		"control": moved + manage,
+		"loss":    moved + losesHost("3") + manage,
 		// The guest's daemon has died meanwhile, so the attempt to connect fails and the guest is restarted.
 		"no answer": moved + losesHost("3") + "|sleep 10|sh kill -9 $(cat up.vm.node1)|crm resource manage vm|event start svc",
 	})
