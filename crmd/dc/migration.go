@@ -200,9 +200,13 @@ func (s *nodeStates) findErasedMigrations() {
 				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
 			}
 		}
-		// A record may have been written and erased while no DC was watching.
+		// A record may have been written and erased while no DC was watching. If the target has shut down since, the DC that
+		// allowed the shutdown had dealt with the migration.
 		for _, o := range s.MigrationOrders {
-			if !s.hasArrived(o) {
+			remote := s.Remote(o.Target)
+			isTargetDown := s.hasShutDown(attrs.NodeID(s.Root, o.Target)) ||
+				remote != "" && document.Get(s.NodeState(remote), "absent") == "true"
+			if !s.hasArrived(o) && !isTargetDown {
 				s.noteUnfinished(migration{resource: o.Resource, source: o.Source, target: o.Target})
 			}
 		}
