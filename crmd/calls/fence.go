@@ -118,7 +118,3 @@ func (b *Book) Fenced(e fencing.Event) {
 		delete(b.manuals, strings.ToLower(e.Target))
 	}
 }
-
-func fencingError(e fencing.Event) error {
-	return &crmd.FenceError{Cause: e.Cause, Err: fmt.Errorf("%w: %s of %s: %s", crmd.ErrFencing, e.Action, e.Target, e.Why)}
-}

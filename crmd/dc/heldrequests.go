@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 )
@@ -111,4 +112,20 @@ func (f *fencer) refuse(req fencing.Request, why string) {
 // hasBegun reports whether this DC or an earlier one has started the request with the given ID.
 func (f *fencer) hasBegun(id string) bool {
 	return f.Fences.HasResult(id) || slices.ContainsFunc(f.Fences.Announced(), func(e fencing.Event) bool { return e.ID == id })
+}
+
+// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "". A node that is in the
+// ring gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
+// may only be meant to switch on its power, and the cluster cannot know whether it has been rebooted.
+func (f *fencer) whyNotUnfenceOnRequest(target string) string {
+	switch n := f.Peers.ByName(target); {
+	case f.isConnected(target):
+		return f.whyOldCopyIsUnsafe(f.Remote(target), f.Remote(target))
+	case n == nil || !n.Ring:
+		return ""
+	case f.Record(n).AwaitsUnfencing && f.joins.phase(n.Member) != join.Confirmed:
+		return whyUnjoined
+	default:
+		return f.whyOldCopyIsUnsafe(n.Name, n.UUID())
+	}
 }

@@ -40,22 +40,6 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 
 const whyUnjoined = "the node has not joined, so its resources are unknown"
 
-// whyNotUnfenceOnRequest returns the reason to refuse a client's request to unfence a node, or "". A node that is in the
-// ring gets the same check for old copies of its resources as in a planned unfencing. For an absent node, the request
-// may only be meant to switch on its power, and the cluster cannot know whether it has been rebooted.
-func (f *fencer) whyNotUnfenceOnRequest(target string) string {
-	switch n := f.Peers.ByName(target); {
-	case f.isConnected(target):
-		return f.whyOldCopyIsUnsafe(f.Remote(target), f.Remote(target))
-	case n == nil || !n.Ring:
-		return ""
-	case f.Record(n).AwaitsUnfencing && f.joins.phase(n.Member) != join.Confirmed:
-		return whyUnjoined
-	default:
-		return f.whyOldCopyIsUnsafe(n.Name, n.UUID())
-	}
-}
-
 // whyOldCopyIsUnsafe returns a message about a resource that must stop before its node is unfenced, or "" if there is none.
 func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	n := f.Peers.ByName(name)
