@@ -355,8 +355,8 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 	switch {
 	case m.answered, history.AgentOf(records).IsConnection():
 		return true
-	case m.request != "":
-		return false
+	case m.request != "", s.writer.isCIBBehind():
+		return false // a join can be confirmed before its history appears in the DC's copy of the CIB
 	case !hasJoined && node != nil && node.Ring && !s.Record(node).ExpectedDown():
 		return false // the join will replace the history
 	case last == nil:

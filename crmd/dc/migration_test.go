@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/messaging"
@@ -52,6 +53,20 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	second.states.reprobeTargets()
 	if got := writesOf(second.Take()); !strings.Contains(got, `unprobed_migrations=""`) {
 		t.Errorf("the next DC must delete the note once the target has answered, but writes:\n%s", got)
+	}
+}
+
+// The target has joined, but the DC's copy of the CIB does not show the history that it has written. That history may say
+// that the resource is stopped, so the migration must not be dropped yet.
+func TestMigrationIsKeptWhileTheCIBIsBehind(t *testing.T) {
+	d := controllerWith(t, `<node_state id="2" uname="node2"/><node_state id="3" uname="node3" unprobed_migrations="vm=node2"/>`)
+	d.writer.requireVersion(cib.Version{AdminEpoch: 9})
+	if d.states.reprobeTargets(); len(d.states.migrations) != 1 {
+		t.Fatal("the migration is dropped while the CIB is behind")
+	}
+	d.writer.forgetVersion()
+	if d.states.reprobeTargets(); len(d.states.migrations) != 0 {
+		t.Error("the migration is kept although its target has no history")
 	}
 }
 
