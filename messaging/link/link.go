@@ -211,6 +211,7 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	took := time.Duration(timestamp(now)-b.Echo) * time.Microsecond
 	if b.Ack != 0 {
 		c.recordRoundTrip(&p.trips, took)
+		p.mtu.onReply(now - took)
 	}
 	if b.Ack > checkProbeSize {
 		c.onProbeReply(p, int(b.Ack))
@@ -239,6 +240,9 @@ func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
 	}
 	if size > 0 {
 		b.Probe, b.Size, b.Stamp = true, uint16(size), timestamp(c.now)
+	}
+	if size > checkProbeSize {
+		p.mtu.isInFlight, p.mtu.sentAt = true, c.now
 	}
 	b.Group = p.group.heard
 	p.told, p.group.told = b.Hears, b.Group
@@ -324,6 +328,9 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 	if p.idle+c.cfg.Tick()/2 >= c.cfg.interval(p.link) || p.refusals > 0 || news || size > 0 {
 		p.idle = 0
 		out = append(out, c.newHeartbeat(id, p, size))
+	}
+	if size > checkProbeSize && p.mtu.missing > 1 {
+		out = append(out, c.newHeartbeat(id, p, checkProbeSize)) // Its reply shows whether the repeated probe was lost.
 	}
 	return c.sendSearchProbes(id, p, step, out)
 }

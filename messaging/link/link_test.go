@@ -93,7 +93,8 @@ func runLine(t *testing.T, b *strings.Builder, c *Core, now *time.Duration, f []
 	case "both":
 		deliverHeartbeats(b, c, now, peer, n[1], n[2])
 	case "ack":
-		show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Ack: uint16(n[2]), Echo: timestamp(*now) - 300}))
+		reply := Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Ack: uint16(n[2]), Echo: timestamp(*now)}
+		show(b, *now, c.Beat(*now+300*time.Microsecond, peer, n[1], reply))
 	case "probe":
 		show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Probe: true, Size: uint16(n[2]), Stamp: 77}))
 	case "toobig":

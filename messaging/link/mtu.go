@@ -23,9 +23,9 @@ const (
 	// baseMTU is the path MTU assumed until a probe is answered.
 	baseMTU = 1280
 
-	// searchRounds is how many times path MTU discovery tries each size. One attempt is
-	// not enough, because a probe can be lost for reasons other than its size.
-	searchRounds = 3
+	// searchRounds is the number of rounds in a search for the path MTU. The first round tries only the largest size,
+	// which gets through on most paths. The others try every size, because a probe can be lost for other reasons too.
+	searchRounds = 4
 	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
 	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
 	//
@@ -55,6 +55,18 @@ type pmtu struct {
 	search  time.Duration // time since the last search
 	confirm time.Duration // time since the current size was last probed
 	missing int           // unanswered probes of the current size
+
+	// A padded probe is in flight until the peer answers it or a later probe. Only then can it count as lost. Until then it
+	// may be waiting in a queue, and repeating it would make the congestion worse.
+	isInFlight bool
+	sentAt     time.Duration // when the latest padded probe was sent
+}
+
+// onReply handles the reply to a probe of any size that was sent at the given time.
+func (m *pmtu) onReply(sentAt time.Duration) {
+	if sentAt >= m.sentAt.Truncate(time.Microsecond) { // Timestamps are whole microseconds.
+		m.isInFlight = false
+	}
 }
 
 // startSearch starts a search for the path MTU.
@@ -72,17 +84,18 @@ func (c *Core) sendSearchProbes(id messaging.NodeID, p *path, step time.Duration
 		m.rounds, m.wait, m.search = 1, 0, 0
 	}
 	switch {
-	case m.wait > 0:
-	case m.rounds == 0:
+	case m.wait > 0, m.isInFlight && m.rounds < searchRounds:
+	case m.rounds == 0, m.size == c.cfg.MTU:
 		m.settled = true
 	default:
-		m.rounds--
-		m.wait = c.cfg.interval(p.link)
 		for _, size := range c.sizes {
-			if size > m.size {
+			if size == c.cfg.MTU || size > m.size && m.rounds < searchRounds {
 				out = append(out, c.newHeartbeat(id, p, size))
 			}
 		}
+		m.rounds--
+		m.wait = c.cfg.interval(p.link)
+		out = append(out, c.newHeartbeat(id, p, checkProbeSize))
 	}
 	return out
 }
@@ -103,6 +116,9 @@ func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
 		return 0
 	}
 	m.confirm = 0
+	if m.missing > 1 && m.isInFlight {
+		return checkProbeSize
+	}
 	if m.missing >= maxUnanswered && m.size > c.sizes[0] {
 		m.size, m.missing = c.sizes[0], 0
 		m.startSearch()

@@ -58,6 +58,8 @@ func TestNodeStartOnSlowLinksFencesNoNode(t *testing.T) {
 	}{
 		"control":           {"4mbit", 200},
 		"2mbit with 200 KB": {"2mbit", 200},
+		"1mbit with 200 KB": {"1mbit", 200},
+		"1mbit":             {"1mbit", 1},
 	} {
 		t.Run(title, func(t *testing.T) {
 			nodes := []int{1, 2, 3, 4, 5}
