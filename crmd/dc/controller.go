@@ -115,6 +115,7 @@ const (
 	timerRewrite    = "rewrite"
 	timerCompute    = "compute"
 	timerMissing    = "missing"
+	timerReprobe    = "reprobe" // a migration's target may be asked again to erase its history
 )
 
 // Timer handles the expiry of one of the DC's timers.
@@ -134,6 +135,8 @@ func (d *Controller) Timer(name string) {
 		d.transitions.onSchedulerTimeout()
 	case timerMissing:
 		d.states.onMissingTimeout()
+	case timerReprobe:
+		d.states.setReprobeTimer()
 	case timerRewrite:
 		d.states.retryWrites()
 	case timerAttributes:

@@ -110,4 +110,4 @@ func (d *Controller) FenceDescribed() {
 func (d *Controller) FenceHistoryCleared() { d.transitions.schedule("the fencing history was cleared") }
 
 // OnForgotten handles a node's answer to a request to erase the history of a resource.
-func (d *Controller) OnForgotten(f *wire.Forgotten) { d.states.onForgotten(f.ID) }
+func (d *Controller) OnForgotten(f *wire.Forgotten) { d.states.onForgotten(f) }

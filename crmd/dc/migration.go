@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -48,6 +49,9 @@ type migration struct {
 	request  string             // the ID of the unanswered message that tells the target to forget its history, or ""
 	askedOf  messaging.MemberID // the controller to which that message was sent
 	answered bool               // the target has forgotten its history
+
+	retryAt    time.Duration // when to ask again after the target has answered with an error, or 0
+	retryDelay time.Duration // the backoff that retryAt includes
 }
 
 // noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
@@ -359,8 +363,10 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 		return false // a join can be confirmed before its history appears in the DC's copy of the CIB
 	case !hasJoined && node != nil && node.Ring && !s.Record(node).ExpectedDown():
 		return false // the join will replace the history
-	case last == nil:
-		return true
+	case m.retryAt > s.Now.Mono:
+		return false
+	case last == nil && (m.retryAt == 0 || !hasJoined):
+		return true // After an error, the history is gone only from the CIB, and the target may write it back.
 	case history.IsPending(last):
 		return false // the operation may have checked the resource before the migration finished
 	case history.Runs(last):
@@ -380,11 +386,33 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 }
 
 // onForgotten handles a node's answer to the message that [nodeStates.reprobe] has sent.
-func (s *nodeStates) onForgotten(id string) {
-	for i, m := range s.migrations {
-		if id != "" && m.request == id {
-			s.migrations[i].answered = true
+func (s *nodeStates) onForgotten(f *wire.Forgotten) {
+	i := slices.IndexFunc(s.migrations, func(m migration) bool { return f.ID != "" && m.request == f.ID })
+	if i < 0 {
+		return
+	}
+	m := &s.migrations[i]
+	if f.Why == "" {
+		m.answered = true
+		return
+	}
+	s.Log(step.Warn, "the target of a live migration could not erase the resource's history; asking again later",
+		"resource", m.resource, "target", m.target, "error", f.Why)
+	m.retryDelay = min(max(2*m.retryDelay, minBackoff), maxBackoff)
+	m.request, m.retryAt = "", s.Now.Mono+m.retryDelay
+	s.setReprobeTimer()
+}
+
+// setReprobeTimer sets the timer for the next time at which a migration's target is asked again.
+func (s *nodeStates) setReprobeTimer() {
+	var times []time.Duration
+	for _, m := range s.migrations {
+		if m.retryAt > s.Now.Mono {
+			times = append(times, m.retryAt)
 		}
+	}
+	if len(times) > 0 {
+		s.Emit(step.SetTimer{Name: timerReprobe, At: slices.Min(times)})
 	}
 }
 

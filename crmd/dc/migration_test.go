@@ -49,6 +49,21 @@ func TestNextDCProbesTargetOfInterruptedMigration(t *testing.T) {
 	if !strings.Contains(got, strings.TrimPrefix(view.HistoryPath("2", "vm"), "/cib")) || strings.Contains(got, "unprobed_migrations") {
 		t.Fatalf("the next DC must delete the target's history and keep the note, but writes:\n%s", got)
 	}
+
+	// The target fails to erase its own copy of the history, although the CIB no longer shows that history.
+	rsc := second.HistoryOf("2", "vm")
+	rsc.Parent().RemoveChild(rsc)
+	second.OnForgotten(&wire.Forgotten{ID: second.states.migrations[0].request, Why: "lrmd is restarting"})
+	second.states.reprobeTargets()
+	if got := writesOf(second.Take()); got != "" {
+		t.Fatalf("the DC must keep the note and wait after an error, but writes:\n%s", got)
+	}
+	second.Now.Mono += minBackoff
+	second.states.reprobeTargets()
+	if second.states.migrations[0].request == "" {
+		t.Fatal("the DC does not ask the target again")
+	}
+
 	second.OnForgotten(&wire.Forgotten{ID: second.states.migrations[0].request})
 	second.states.reprobeTargets()
 	if got := writesOf(second.Take()); !strings.Contains(got, `unprobed_migrations=""`) {
