@@ -313,6 +313,7 @@ func (h *entry) handleMigrateToSuccess() {
 		if from == nil && !sourceNewer && h.isRecordedByQuorate() {
 			r.Set(Failed | StopIfFailed)
 			r.Clear(Migratable)
+			h.stopOnDepartingTarget(t)
 		}
 		return
 	}
@@ -451,6 +452,19 @@ func (h *entry) handleMigrateToFailure() {
 		}
 	} else if !sourceNewer {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
+		if !known {
+			h.stopOnDepartingTarget(t)
+		}
+	}
+}
+
+// stopOnDepartingTarget stops the resource on the unprobed target of an unfinished migration if that node is shutting
+// down. A probe that finds nothing does not end the migration. Normally the next plan stops the resource on the target,
+// but this node would be gone by then, and would have to be fenced.
+func (h *entry) stopOnDepartingTarget(target *Node) {
+	if target != nil && target.Online && target.Shutdown && h.isRecordedByQuorate() {
+		h.c.requestStop(h.r, target)
+		h.r.FailedSource, h.r.FailedTarget = h.n, target
 	}
 }
 

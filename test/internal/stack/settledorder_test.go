@@ -48,3 +48,26 @@ cleanup resource=vm after=5s`, "\ncleanup resource=vm after=5s"},
 		})
 	}
 }
+
+// An administrator refreshes a resource during migrate_to, and shuts the target down. The target must not be fenced,
+// however the migration ends.
+func TestTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
+	const refresh = "\nrefresh resource=vm after=10ms"
+	for _, options := range []string{"pull=yes", "pull=yes stop=5s", "stop=5s"} {
+		for _, fault := range []string{"write", "fail-action resource=vm action=migrate_to how=error"} {
+			t.Run(options+" "+fault, func(t *testing.T) {
+				v := variant{text: `cluster nodes=5
+resource name=vm kind=vm prefer=node2 migrate_to=5s migrate_from=3s ` + options + "\n" + fault + `
+move resource=vm to=node3
+write on=migrate_to after=1s` + refresh + `
+shutdown node=node3 after=10ms for=5m`}
+				keepsGuarantees(t, v.without(refresh), v, func(trace string) string {
+					if strings.Contains(trace, "the fence agent starts") {
+						return "a node is fenced after its clean shutdown"
+					}
+					return ""
+				})
+			})
+		}
+	}
+}
