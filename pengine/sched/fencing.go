@@ -366,11 +366,16 @@ func (r *rsc) stopsVsFencing(f *action) {
 	if len(stops) > 0 && implicit {
 		parentStop = r.top().latestAction("", taskStop, nil)
 	}
+	// A guest's fencing cannot run if its container cannot stop. It then implies no stops or demotions either.
+	rel := relGuestAllowed
+	if f.node.IsGuest() && r.s.c.IsRunByQuorate() {
+		rel |= relUnrunnableFirstBlocks
+	}
 	for _, a := range stops {
 		a.set(pseudo | runnable)
 		if implicit {
 			if !r.InBundle() {
-				order(f, a, relGuestAllowed)
+				order(f, a, rel)
 			}
 			order(f, parentStop, relGuestAllowed)
 		}
@@ -384,7 +389,7 @@ func (r *rsc) stopsVsFencing(f *action) {
 		}
 		a.set(pseudo | runnable)
 		if !r.InBundle() && implicit {
-			order(f, a, relGuestAllowed|relOrdered)
+			order(f, a, rel|relOrdered)
 		}
 	}
 }

@@ -31,6 +31,9 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 		}
 	}
 	proofs, possible := l.actionsProvingStopped()
+	if slices.ContainsFunc(l.ActiveOn, func(host *node) bool { return len(l.findTask(taskStop, host, true)) == 0 }) {
+		possible = false // The plan leaves the container running on that host.
+	}
 	for _, host := range l.lostHosts() {
 		if s.c.CanFence(host) {
 			proofs = append(proofs, s.fenceOp(host, "", false, "", false))
@@ -44,6 +47,17 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	if !possible {
 		f.clear(runnable)
 	}
+}
+
+// guestToReset returns the guest node of a container if that guest has to be fenced, which requires the container's stop.
+// Otherwise it returns nil.
+func (r *rsc) guestToReset() *node {
+	if conn := r.guestConnection(); conn != nil {
+		if guest := r.s.findNode(conn.ID); guest != nil && guest.RemoteReset {
+			return guest
+		}
+	}
+	return nil
 }
 
 // lostHosts returns the unclean nodes on which a container is active, or to which it may have migrated.

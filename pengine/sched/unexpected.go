@@ -15,7 +15,7 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 		return true
 	}
 	mustStop := slices.ContainsFunc(r.findTask(taskStop, r.node(), true), func(a *action) bool { return !a.is(optional) })
-	return r.activeOn(r.node()) && !mustStop && !slices.Contains(r.s.noMigration, r.ID)
+	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)
 }
 
 // interruptedCopies checks the resources that multiple-active=stop_unexpected leaves running in the finished graph.

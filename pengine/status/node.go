@@ -4,6 +4,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -243,6 +244,31 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	default:
 		n.Unclean = true
 		c.addIntent(Intent{Kind: IntentFence, Node: n, Reason: reason, PriorityDelay: priorityDelay})
+	}
+}
+
+// hasBlockedContainer reports whether n is a guest node whose container may be running, but must not be stopped because
+// of on-fail=block or multiple-active=block. Such a guest cannot be fenced.
+func (n *Node) hasBlockedContainer() bool {
+	if !n.IsGuest() {
+		return false
+	}
+	l := n.Connection.Launcher
+	return l.Is(Blocked) && !l.Is(Managed) && slices.ContainsFunc(l.ActiveOn, func(host *Node) bool { return !host.Unclean })
+}
+
+// blockResourcesInUnfenceableGuests blocks the resources in each guest node that needs a fencing but cannot get one.
+// Pacemaker considers them stopped, and starts them elsewhere.
+func (c *Cluster) blockResourcesInUnfenceableGuests() {
+	for _, n := range c.Nodes {
+		if !n.RemoteReset || !n.hasBlockedContainer() || len(n.Running) == 0 || !c.IsRunByQuorate() {
+			continue
+		}
+		c.warnf("the resources on guest node %s are blocked until its container %s is cleaned up", n.Name, n.Connection.Launcher.ID)
+		for _, r := range n.Running {
+			r.Clear(Managed)
+			r.Set(Blocked)
+		}
 	}
 }
 

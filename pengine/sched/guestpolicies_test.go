@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched_test
+
+import "testing"
+
+// The service p runs in the guest g on n1, and prefers n2.
+const serviceLeavingGuest = `primitive p
+location l p n2 100
+location lv vm n1 100
+ran n1 p monitor rc=7
+ran n2 p monitor rc=7
+ran g p start
+`
+
+// The container's probe has failed on n2. Whatever the multiple-active policy is, a stop on n2 does not fence the guest.
+func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
+	plan := func(policy string) string {
+		return runningGuest + "primitive vm meta.remote-node=g meta.multiple-active=" + policy + "\n" +
+			serviceLeavingGuest + "ran n2 vm monitor rc=1\n"
+	}
+	for _, policy := range []string{"stop_start", "stop_only", "stop_unexpected"} {
+		t.Run(policy, func(t *testing.T) {
+			scheduleOnTwoNodes(t, "", plan(policy)).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
+		})
+	}
+	t.Run("block", func(t *testing.T) {
+		w := scheduleOnTwoNodes(t, "", plan("block"))
+		w.checkAbsent(t, "p_start")
+		w.checkAbsent(t, "stonith")
+	})
+}
+
+// A failed stop calls for the guest's fencing, which is impossible while its container is unmanaged.
+func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", runningGuest+"primitive vm meta.remote-node=g meta.maintenance=true\n"+
+		serviceLeavingGuest+"ran g p stop rc=1\n")
+	w.checkAbsent(t, "p_stop")
+	w.checkAbsent(t, "p_start")
+}
+
+// A container that cannot stop leaves its guest running. Nothing in that guest may count as stopped or demoted.
+func TestGuestWhoseContainerCannotStopKeepsItsResources(t *testing.T) {
+	const failure = "ran n1 vm monitor interval=10s rc=1\n"
+	for cause, container := range map[string]string{
+		"a monitor with on-fail=block": "primitive vm meta.remote-node=g op.monitor=10s,on-fail=block\n" + failure,
+		"a stop with on-fail=block":    "primitive vm meta.remote-node=g op.stop=0s,on-fail=block\nran n1 vm stop rc=1\n",
+		"a stop without fencing":       "option stonith-enabled=false\nprimitive vm meta.remote-node=g\nran n1 vm stop rc=1\n",
+		"a blocked dependent": "primitive vm meta.remote-node=g op.monitor=10s\n" + failure +
+			"primitive d op.stop=0s,on-fail=block\norder od vm d\nran n1 d start\nran n1 d stop rc=1\n",
+	} {
+		t.Run(cause, func(t *testing.T) {
+			guest := runningGuest + container
+			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest).checkAbsent(t, "p_start")
+			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest+stoppingBase+"order o base p\n").checkAbsent(t, "base_stop")
+			promoted := promotableClone + "ran g p start\nran g p promote\nran n2 p start\nran n1 p start\n"
+			scheduleOnTwoNodes(t, "", guest+promoted).checkAbsent(t, "p_promote")
+		})
+	}
+}
+
+func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
+	text := "option stonith-enabled=false\n" + `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
+  primitive p
+` + runningReplicas + "ran b-1 p promote\n"
+	scheduleOnTwoNodes(t, "", text+"ran n1 b-podman-1 monitor interval=60s rc=1").checkOrder(t, "b-podman-1_stop_0@n1", "p_promote_0@b-0")
+
+	w := scheduleOnTwoNodes(t, "", text+"ran n1 b-podman-1 stop rc=1")
+	w.checkAbsent(t, "p_promote")
+	w.checkAbsent(t, "p_start_0@b-1")
+}

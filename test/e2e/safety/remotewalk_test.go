@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/bare"
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// runWalkCases is like [runNestedCases], but knows the steps of [cluster.runWalkStep]. The agents also record the
+// stop of a container in which a service still runs.
+func runWalkCases(t *testing.T, scripts map[string]string) {
+	t.Parallel()
+	for title, script := range scripts {
+		t.Run(title, func(t *testing.T) {
+			c := newCluster(t, 3, "token: 3000")
+			fill := strings.NewReplacer("@DIR@", c.dir, "@BIN@", c.bin).Replace
+			key := string(lab.NewKey())
+			for n := 1; n <= 4; n++ {
+				c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+				c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, fill(tracedSwitch))
+			}
+			agent := strings.Replace(tracedAgent, "\nstop)\n", "\nstop)\n\t! has up.*.$r@$m || note RESET\n", 1)
+			for _, file := range []string{"test/traced", "heartbeat/podman", "heartbeat/IPaddr2"} {
+				c.write("ocf/"+file, 0o755, fill(agent))
+			}
+			c.start(1, 2, 3)
+			c.runNestedStep("remote")
+			c.awaitOnline(1, 2, 3)
+			defer func() {
+				status, _ := c.try(2, "crm_mon -1r --exclude=summary")
+				t.Logf("\n%s%s\n%s", c.read("events.log"), strings.ReplaceAll(strings.Join(c.matching("*p.*.*"), " "), c.dir+"/", ""), status)
+				cib, _ := c.try(2, "cibadmin -Q")
+				c.write("cib.log", 0o644, cib)
+			}()
+			steps := strings.Split(script, "|")
+			c.loadConfig(2, fenceDevice+"rsc_defaults resource-stickiness=1\n"+steps[0])
+			c.runNestedStep("idle")
+			c.write("events.log", 0o644, "")
+			for _, step := range steps[1:] {
+				c.runWalkStep(strings.TrimSpace(step))
+			}
+			if strings.Contains(c.read("events.log"), "VIOLATION") {
+				t.Error("an agent saw a violation of G1")
+			}
+		})
+	}
+}
+
+func (c *cluster) runWalkStep(step string) {
+	verb, rest, _ := strings.Cut(step, " ")
+	if verb != "wait" && verb != "calm" && len(step) < 150 {
+		log, err := os.OpenFile(c.path("events.log"), os.O_APPEND|os.O_WRONLY, 0)
+		c.check(err)
+		if verb != "never" && verb != "event" && verb != "sh" {
+			fmt.Fprintln(log, time.Now().Format("04:05.0"), "   >>>", strings.ReplaceAll(step, " ", "_"))
+		}
+		c.check(log.Close())
+	}
+	first, second, _ := strings.Cut(rest, " ")
+	n, _ := strconv.Atoi(first)
+	switch verb {
+	case "try": // a command that may be refused
+		_, _ = c.try(2, rest)
+	case "wait": // milliseconds
+		c.serveSwitch(time.Duration(n)*time.Millisecond, func() bool { return false })
+	case "crash": // a node and a daemon
+		c.signalProcesses(n, second, syscall.SIGKILL)
+	case "repair": // starts the machines that are off
+		for n := 1; n <= 4; n++ {
+			switch {
+			case len(bare.Processes(c.path(name(n)), "")) > 0:
+			case n == 4:
+				c.runNestedStep("remote")
+			default:
+				c.start(n)
+			}
+		}
+		c.awaitOnline(1, 2, 3)
+	case "calm": // nothing has been fenced, and no agent has seen a violation
+		for _, word := range []string{"VIOLATION", "fencing node", "RESET"} {
+			c.runNestedStep("never " + word)
+		}
+	default:
+		c.runNestedStep(step)
+	}
+}
+
+// The service svc runs between base and app, and the resource lead needs the promoted instance of db.
+const (
+	walkChain = "primitive base ocf:test:traced params serves=up.svc\nlocation basehome base rule -inf: #kind ne cluster\n" +
+		"primitive svc ocf:test:traced params needs=up.base serves=up.app op monitor interval=2s\n" +
+		"primitive app ocf:test:traced params needs=up.svc\nlocation apphome app rule -inf: #kind ne cluster\n"
+	walkDatabase = "primitive db ocf:test:traced params many=1 leads=up.lead op monitor interval=3s op monitor interval=2s role=Promoted\n" +
+		"primitive lead ocf:test:traced params needs=top.db\nlocation leadhome lead rule -inf: #kind ne cluster\n"
+	walkClone  = "clone dbs db meta promotable=true notify=true\norder led Mandatory: dbs:promote lead:start\n"
+	walkOrders = "order o1 Mandatory: base svc\norder o2 Mandatory: svc app\n"
+	walkDelays = "|sh for f in start.svc stop.svc stop.app start.base demote.db promote.db stop.lead migrate_to.vm; do echo 0.7 >slow.$f; done"
+)
+
+// Random administrator commands overlap. None of them justifies a fencing. Set QUORATE_WALK to a seed to run the test.
+// A seed of 100 or more adds faults, and then checks only that nothing runs twice and that the services recover.
+func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
+	seed, err := strconv.ParseUint(os.Getenv("QUORATE_WALK"), 10, 64)
+	if err != nil {
+		t.Skip("set QUORATE_WALK to a seed")
+	}
+	walk := func(resources, nodes string) string {
+		random := rand.New(rand.NewPCG(seed, uint64(len(resources))))
+		pick := func(list string) string { f := strings.Fields(list); return f[random.IntN(len(f))] }
+		script, undo := walkDelays, []string{}
+		for i := range 60 {
+			r, n := pick(resources), pick(nodes)
+			pairs := [][2]string{
+				{"try crm node standby " + n, "try crm node online " + n},
+				{"try crm node standby " + n, "try crm node online " + n},
+				{"try crm resource stop " + r, "try crm resource start " + r},
+				{"try crm resource ban " + r + " " + n, "try crm resource clear " + r},
+				{"try crm resource move " + r + " " + n, "try crm resource clear " + r},
+				{"try crm resource refresh " + r}, {"try crm resource refresh"},
+				{"try crm resource param " + pick("svc db base vm") + " set size " + strconv.Itoa(i)},
+				{"try crm configure property maintenance-mode=true", "try crm configure property maintenance-mode=false"},
+				{"crash " + pick("1 2 3") + " crmd|wait 2500"},
+			}
+			pair := pairs[random.IntN(len(pairs))]
+			if seed >= 100 {
+				if i < 8 {
+					script += faultRound(random, pair)
+				}
+				continue
+			}
+			if len(undo) > 1 || len(undo) > 0 && random.IntN(2) == 0 {
+				pair, undo = [2]string{undo[0]}, undo[1:]
+			}
+			if pair[1] != "" {
+				undo = append(undo, pair[1])
+			}
+			script += "|" + pair[0] + "|wait " + pick("100 400 900 1500 3000") + "|calm"
+		}
+		if seed >= 100 {
+			return script + "|sh sed -i s/VIOLATION/unchecked/ events.log"
+		}
+		return strings.Join(append([]string{script}, undo...), "|") + "|idle|calm"
+	}
+	const bundles = "bundle box podman image=i network ip-range-start=127.0.0.21 primitive svc\nlocation far box 200: node4\n" +
+		"bundle dbs podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.31 primitive db\nlocation fardb dbs 200: node4\n" +
+		"order o1 Mandatory: base box\norder o2 Mandatory: box app\norder led Mandatory: dbs:promote lead:start\n"
+	movable := strings.Replace(movableGuest("allow-migrate=true"), tracedService, "", 1)
+	runWalkCases(t, map[string]string{
+		"remote": tracedRemote + walkChain + walkDatabase + walkClone + walkOrders + "location far svc 200: node4\n" +
+			"location top dbs role=Promoted 200: node4" + walk("node4 node4 svc base dbs", "node1 node3 node3 node4"),
+		"guest": tracedGuest + walkChain + walkDatabase + walkClone + walkOrders + "location far svc 200: g\n" +
+			"location top dbs role=Promoted 200: g" + walk("vm vm svc base dbs", "node1 node3 node3 g"),
+		"movable": walkChain + walkDatabase + walkClone + walkOrders + movable + "|load location top dbs role=Promoted 200: g" +
+			`|sh sed -i 's/^stop . poweroff)$/& if [ -e up.vm.$m -a -e up.svc.inside ]; then note RESET; fi/' ocf/test/movable` +
+			walk("vm vm vm svc base dbs", "node1 node3 node3 g"),
+		"bundle": tracedRemote + walkChain + walkDatabase + bundles + walk("node4 box dbs base", "node1 node3 node3 node4"),
+	})
+}
+
+// faultRound returns the steps for one or two faults that overlap with a command. The second command undoes the first.
+func faultRound(random *rand.Rand, commands [2]string) string {
+	pick := func(list ...string) string { return list[random.IntN(len(list))] }
+	wait := func() string { return "|wait " + pick("50", "400", "900", "1500", "3000") }
+	fault := pick("off 4", "sh $PWD/ocf/test/movable poweroff node3; true|off 3", "sh touch fail.stop.svc fail.monitor.svc",
+		"sh touch fail.demote.db fail.monitor.db", "sh kill -9 $(cat up.vm.* up.*podman-0.node?); true",
+		"sh touch fail.monitor.vm fail.monitor.dbs-podman-0", "sh touch fail.stop.vm.node3 fail.stop.dbs-podman-0.node4")
+	second := pick("crash 2 crmd", "crash 2 lrmd", "crash 2 cibd", "try crm resource cleanup", "try crm resource refresh")
+	steps := "|" + commands[0] + wait() + "|" + fault + wait() + "|" + second + "|wait 4000"
+	if commands[1] != "" {
+		steps += "|" + commands[1]
+	}
+	return steps + "|idle|sh rm -f fail.*|repair|try crm resource cleanup|idle|file up.app.*|file up.lead.*|never already"
+}

@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// The probe of a running container fails on another node. With multiple-active=stop_unexpected, the container is
+// stopped only on that node. That stop must not count as the fencing of the guest, which keeps running.
+func TestStopOfUnexpectedContainerDoesNotFenceItsGuest(t *testing.T) {
+	const (
+		policy  = "rsc_defaults multiple-active=stop_unexpected\n"
+		probe   = "|sh touch fail.monitor.vm.node1|stop 1|start 1"
+		settle  = "|event stop vm node1|sleep 6|never fencing node"
+		service = tracedGuest + tracedService + "location far svc 200: g"
+		// The guest may be recorded as down only if its container has stopped on its host.
+		record = service + probe + settle + "|sh if grep 'a guest node is down' node?.log; then grep 'stop vm node3' events.log; fi"
+		move   = service + "|sh echo 3 >slow.stop.vm" + probe + "|event stop vm node1 begins|crm resource move svc node2|sleep 5" + settle
+		// The promoted role is moved away from a replica whose container has failed its probe on node1.
+		bundle = tracedDatabase + databaseBundle + "location away box -inf: node1" +
+			"|sh echo 3 >slow.stop.box-podman-0; touch fail.monitor.box-podman-0.node1|stop 1|start 1|event stop box-podman-0 node1 begins" +
+			"|load location lead box role=Promoted 100: node2|file top.db.*@node2|idle"
+		// The service returns to its preferred node, which is the one whose probe fails.
+		failback = service + "\nlocation home svc 300: node1|stop 1|file up.svc.vm@node3|idle" +
+			"|sh touch fail.monitor.vm.node1; echo 1 >slow.monitor.svc|start 1" + settle
+	)
+	cases := map[string]string{}
+	for title, script := range map[string]string{"record": record, "move": move, "failback": failback, "bundle": bundle} {
+		cases[title], cases["control "+title] = policy+script, script
+	}
+	runWalkCases(t, cases)
+}
+
+// After a refresh, the probe of a container fails on an idle node while the probe on its host is still running. The
+// stop on the idle node must not count as the fencing of the guest.
+func TestFailedProbeOfContainerDoesNotFenceGuestOnUnprobedHost(t *testing.T) {
+	const (
+		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 6; fi; &/' ocf/*/*`
+		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15\n" +
+			"location host vm 100: node3\n" + tracedService + "location far svc 200: g" + lag + "|sh touch lag.monitor.vm.node3"
+		fails   = "|sh touch fail.monitor.vm.node1"
+		refresh = "|crm resource refresh vm|sleep 2|crm resource move svc node2|sleep 9"
+		bundle  = tracedDatabase + databaseBundle + lag + "|crm configure delete lead|idle|sh touch lag.monitor.box-podman-0.node3"
+	)
+	runWalkCases(t, map[string]string{
+		"control": guest + refresh,
+		"guest":   guest + fails + refresh,
+		"bundle":  bundle + "|sh touch fail.monitor.box-podman-0.node1|crm resource refresh box|sleep 11",
+	})
+}
+
+// The host of a running container has lost its history, and its probe is slow. Meanwhile, the container's probe fails on
+// an idle node. The stop on the idle node does not prove that the guest is down.
+func TestFailedProbeOfContainerAfterRestartKeepsOneCopy(t *testing.T) {
+	const (
+		lag   = `|sh sed -i 's/^ip=/if [ -e lag.$a.$r.$m ]; then rm lag.$a.$r.$m; sleep 12; fi; &/' ocf/*/*`
+		guest = tracedGuest + tracedService + "location far svc 200: g|crm resource meta svc set resource-stickiness 900" +
+			"|load location far svc 200: node2|idle" + lag + beginMaintenance
+		slow   = "|sh touch lag.monitor.vm.node3"
+		fails  = "|sh touch fail.monitor.vm.node1"
+		resume = "|online|sleep 3|load property maintenance-mode=false|sleep 14"
+		all    = "|stop 1|stop 2|stop 3"
+		starts = "|start 1|start 2|start 3"
+	)
+	runWalkCases(t, map[string]string{
+		"control":    guest + all + slow + starts + resume,
+		"all stacks": guest + all + slow + fails + starts + resume,
+		"two stacks": guest + "|stop 3" + slow + "|start 3|online|stop 1" + fails + "|start 1" + resume,
+	})
+}
+
+// A container has failed and must not be stopped. Its guest may still run, so the service must not start elsewhere until the
+// container has been cleaned up.
+func TestServiceStaysInGuestOfBlockedContainer(t *testing.T) {
+	const (
+		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 " +
+			"op monitor interval=1s on-fail=block\nlocation host vm 100: node3\n" + tracedService + "location far svc 200: g"
+		fails  = "|sh touch fail.monitor.vm.node3|sleep 8|never start svc"
+		status = "|sh QUORATE_ROOT=$PWD/node2 quorate crm_mon -1 >status; grep 'svc.*blocked' status"
+		repair = "|sh rm -f fail.monitor.vm.node3|crm resource cleanup vm|idle|crm resource move svc node2|file up.svc.node2"
+	)
+	runWalkCases(t, map[string]string{"monitor fails": guest + fails + status + repair})
+}
