@@ -38,9 +38,9 @@ func (e *Engine) applyPathMTUs() {
 	for id, p := range e.peers {
 		for l, to := range p.addrs {
 			size, settled := e.links.MTU(id, l)
-			p.limit[l] = size - headersOf(to.Addr())
+			p.limit[l] = e.links.SafeMTU(id, l) - headersOf(to.Addr())
 			if e.links.Uses(id, l) {
-				want, all = min(want, p.limit[l]-auth.Overhead), all && settled
+				want, all = min(want, size-headersOf(to.Addr())-auth.Overhead), all && settled
 			}
 		}
 	}
@@ -153,11 +153,11 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	return p.kind, packet
 }
 
-// maxPacketSizeTo returns the size of the largest ring packet that can be sent to a peer
-// on a link without being split.
+// maxPacketSizeTo returns the size of the largest ring packet that fits the path MTU to a peer on a link.
 func (e *Engine) maxPacketSizeTo(id messaging.NodeID, l int) int {
 	if p := e.peers[id]; p != nil && p.limit[l] != 0 {
-		return max(p.limit[l]-auth.Overhead, 0)
+		size, _ := e.links.MTU(id, l)
+		return max(size-headersOf(p.addrs[l].Addr())-auth.Overhead, 0)
 	}
 	return e.cfg.Totem.MTU
 }

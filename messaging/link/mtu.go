@@ -60,6 +60,7 @@ type pmtu struct {
 	// may be waiting in a queue, and repeating it would make the congestion worse.
 	isInFlight bool
 	sentAt     time.Duration // when the latest padded probe was sent
+	isInDoubt  bool          // repeated probes of the current size are overdue
 }
 
 // onReply handles the reply to a probe of any size that was sent at the given time.
@@ -68,6 +69,8 @@ func (m *pmtu) onReply(sentAt time.Duration) {
 		m.isInFlight = false
 	}
 }
+
+func (m *pmtu) setSize(size int) { m.size, m.missing, m.isInDoubt = size, 0, false }
 
 // startSearch starts a search for the path MTU.
 func (m *pmtu) startSearch() { m.rounds, m.wait, m.search, m.settled = searchRounds, 0, 0, false }
@@ -117,10 +120,11 @@ func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
 	}
 	m.confirm = 0
 	if m.missing > 1 && m.isInFlight {
+		m.isInDoubt = true
 		return checkProbeSize
 	}
 	if m.missing >= maxUnanswered && m.size > c.sizes[0] {
-		m.size, m.missing = c.sizes[0], 0
+		m.setSize(c.sizes[0])
 		m.startSearch()
 		return 0
 	}
@@ -134,7 +138,7 @@ func (c *Core) onProbeReply(p *path, size int) {
 	if c.cfg.MTU == 0 || size < m.size || size > c.cfg.MTU {
 		return
 	}
-	m.size, m.missing = size, 0
+	m.setSize(size)
 	if size == c.cfg.MTU {
 		m.rounds, m.settled = 0, true
 	}
@@ -149,7 +153,7 @@ func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 		return
 	}
 	i, _ := slices.BinarySearch(c.sizes, size+1)
-	p.mtu.size, p.mtu.missing = c.sizes[max(i-1, 0)], 0
+	p.mtu.setSize(c.sizes[max(i-1, 0)])
 	p.mtu.startSearch()
 	p.mtu.wait = c.cfg.interval(link)
 }
@@ -162,4 +166,15 @@ func (c *Core) MTU(peer messaging.NodeID, link int) (size int, settled bool) {
 		return 0, true
 	}
 	return p.mtu.size, p.mtu.settled
+}
+
+// SafeMTU returns the size above which packets to a peer on a link should be split, including all headers. That is the path
+// MTU, or [FloorMTU] while its probes are overdue. On a slow path, it can take longer than the token timeout to learn that
+// the probes were lost.
+func (c *Core) SafeMTU(peer messaging.NodeID, link int) int {
+	if p := c.path(peer, link); p != nil && p.mtu.isInDoubt {
+		return FloorMTU
+	}
+	size, _ := c.MTU(peer, link)
+	return size
 }
