@@ -133,6 +133,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
 	former, first, wasDown := v.Root, v.Root == nil, v.Stale
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
+	v.NoteArrivals()
 	v.ReadOptions()
 	c.learnAbsentNodes()
 	c.warnIfNoFencing()
@@ -157,6 +158,7 @@ func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	v := c.view
 	v.Root, v.Version = ev.Root, ev.Version
+	v.NoteArrivals()
 	scope := view.ScopeOf(ev.Patch)
 	diffs := v.Seen.Update(ev.Root, scope)
 	if !scope.Routine {

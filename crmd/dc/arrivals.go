@@ -30,7 +30,7 @@ func (s *nodeStates) arrivalsOn(n *peer.Node) []string {
 		}
 	}
 	for _, o := range s.MigrationOrders {
-		if strings.EqualFold(o.Target, n.Name) && !s.hasArrived(o) {
+		if strings.EqualFold(o.Target, n.Name) && !o.Arrived {
 			ids = append(ids, o.Resource)
 		}
 	}

@@ -116,30 +116,13 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 		switch {
 		case !isLost(o.Source):
 			kept = append(kept, o)
-		case s.hasArrived(o):
+		case o.Arrived:
 			// The migration is over. A former DC may have erased the source's record after a fencing.
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
 	}
 	s.MigrationOrders = kept
-}
-
-// hasArrived reports whether the target of a migration has recorded a successful migrate_from for it. The record must
-// name the migrate_to or come from the DC that ordered the migration. Any other record could belong to an earlier
-// migration.
-func (s *nodeStates) hasArrived(o view.MigrationOrder) bool {
-	record := migrateFromRecord(historyByName(s.Cluster, o.Target, o.Resource))
-	if document.Get(record, "rc-code") != "0" || document.Get(record, "op-status") != "0" ||
-		document.Get(record, "migrate_source") != document.Get(s.NodeState(o.Source), "uname") {
-		return false
-	}
-	if status.NamesMigration(record, o.Key) {
-		return true
-	}
-	to, errTo := graph.ParseKey(o.Key)
-	from, errFrom := graph.ParseKey(document.Get(record, "transition-key"))
-	return errTo == nil && errFrom == nil && from.UUID == to.UUID && from.TransitionID >= to.TransitionID
 }
 
 // isAbsent reports whether no running controller is responsible for a node, and the DC is not waiting for one to
@@ -210,7 +193,7 @@ func (s *nodeStates) findErasedMigrations() {
 			remote := s.Remote(o.Target)
 			isTargetDown := s.hasShutDown(attrs.NodeID(s.Root, o.Target)) ||
 				remote != "" && document.Get(s.NodeState(remote), "absent") == "true"
-			if !s.hasArrived(o) && !isTargetDown {
+			if !o.Arrived && !isTargetDown {
 				s.noteUnfinished(migration{resource: o.Resource, source: o.Source, target: o.Target})
 			}
 		}
@@ -331,8 +314,8 @@ func (s *nodeStates) writeUnprobed(source string) {
 	}
 	var entries []string
 	for _, m := range s.migrations {
-		if m.listed && m.source == source {
-			entries = append(entries, m.resource+"="+m.target)
+		if entry := m.resource + "=" + m.target; m.listed && m.source == source && !slices.Contains(entries, entry) {
+			entries = append(entries, entry)
 		}
 	}
 	state := document.New("node_state", "id", source, unprobedAttr, strings.Join(entries, " "))

@@ -119,6 +119,7 @@ func TestOnlyItsOwnMigrateFromEndsAnOrderedMigration(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := controllerWith(t, fmt.Sprintf(states, c.key, c.source, c.rc)).states
 			s.MigrationOrders = []view.MigrationOrder{{Resource: "vm", Source: "3", Target: "node2", Key: "1:5:0:" + dc}}
+			s.NoteArrivals()
 			s.takeMigrationOrders(func(string) bool { return true })
 			if got := len(s.migrations) > 0; got != c.interrupted {
 				t.Errorf("interrupted = %v, want %v", got, c.interrupted)

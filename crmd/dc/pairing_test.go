@@ -48,8 +48,10 @@ func TestMigrateFromOfAnotherDCEndsOnlyTheMigrationThatItNames(t *testing.T) {
 	s := controllerWith(t, states).states
 	status.SetMigrateToKey(migrateFromRecord(s.HistoryOf("2", "vm")), "1:5:0:"+dc)
 	for key, want := range map[string]bool{"1:5:0:" + dc: true, "1:6:0:" + dc: false} {
-		if got := s.hasArrived(view.MigrationOrder{Resource: "vm", Source: "3", Target: "node2", Key: key}); got != want {
-			t.Errorf("hasArrived(%s) = %v, want %v", key, got, want)
+		s.MigrationOrders = []view.MigrationOrder{{Resource: "vm", Source: "3", Target: "node2", Key: key}}
+		s.NoteArrivals()
+		if got := s.MigrationOrders[0].Arrived; got != want {
+			t.Errorf("order %s: Arrived = %v, want %v", key, got, want)
 		}
 	}
 }

@@ -4,15 +4,18 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/beevik/etree"
 
+	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
 )
 
 // A MigrationOrder is a migrate_to action that a DC has sent to the source of a live migration.
@@ -21,6 +24,7 @@ type MigrationOrder struct {
 	Source   string // node UUID
 	Target   string // node name
 	Key      string // transition key
+	Arrived  bool   // the CIB has shown the success of the migrate_from, which a refresh may have erased since
 }
 
 // NoteMigrationOrder adds an action to [Cluster.MigrationOrders] if it begins a live migration. The new entry
@@ -34,6 +38,31 @@ func (c *Cluster) NoteMigrationOrder(m *wire.Invoke) {
 	c.MigrationOrders = append(slices.DeleteFunc(c.MigrationOrders, func(o MigrationOrder) bool {
 		return o.Resource == order.Resource && o.Source == order.Source
 	}), order)
+}
+
+// NoteArrivals updates [MigrationOrder.Arrived]. Call it after each change of the CIB.
+func (c *Cluster) NoteArrivals() {
+	for i, o := range c.MigrationOrders {
+		c.MigrationOrders[i].Arrived = o.Arrived || c.hasArrived(o)
+	}
+}
+
+// hasArrived reports whether the target of a migration has recorded a successful migrate_from for it. The record must
+// name the migrate_to or come from the DC that ordered the migration. Any other record could belong to an earlier
+// migration.
+func (c *Cluster) hasArrived(o MigrationOrder) bool {
+	records := c.HistoryOf(cmp.Or(c.Remote(o.Target), attrs.NodeID(c.Root, o.Target)), o.Resource)
+	record := document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_from")
+	if document.Get(record, "rc-code") != "0" || document.Get(record, "op-status") != "0" ||
+		document.Get(record, "migrate_source") != document.Get(c.NodeState(o.Source), "uname") {
+		return false
+	}
+	if status.NamesMigration(record, o.Key) {
+		return true
+	}
+	to, errTo := graph.ParseKey(o.Key)
+	from, errFrom := graph.ParseKey(document.Get(record, "transition-key"))
+	return errTo == nil && errFrom == nil && from.UUID == to.UUID && from.TransitionID >= to.TransitionID
 }
 
 // ForgetMigrationOrders clears [Cluster.MigrationOrders]. Call it when the DC is idle, which means that the DC has
