@@ -166,10 +166,14 @@ func (r *rsc) createMigrationActions(current *node) {
 
 // stopSourceBeforeTarget makes a resource stop on the source of a failed migration before it stops on the target.
 // Until the source has stopped, an external service such as a hypervisor could still complete the migration. No
-// ordering is added if the source node is lost, because the DC probes the target after it has fenced the source.
+// ordering is added if the source node is lost, because the DC probes the target after it has fenced the source. A
+// remote target that is shutting down cannot be probed later, so its stop does wait for that fencing.
 func (r *rsc) stopSourceBeforeTarget() {
 	source, target := r.FailedSource, r.FailedTarget
-	if source == nil || target == nil || source.Unclean || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {
+	if source == nil || target == nil || r.Is(status.IsConnection) || !r.s.c.IsRunByQuorate() {
+		return
+	}
+	if source.Unclean && (!target.IsRemote() || !target.Shutdown) {
 		return
 	}
 	order(r.latestAction("", taskStop, source), r.latestAction("", taskStop, target), relOrdered)

@@ -293,6 +293,9 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 // history on node n. The first choice is an instance that is already on that node, and the second
 // is an inactive instance. If neither exists, a new instance is created and marked as removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
+	if r := c.migratingInstance(n, clone, id); r != nil {
+		return r
+	}
 	var found, idle *Resource
 	skipIdle := false
 	for _, k := range clone.Children {

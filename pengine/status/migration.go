@@ -190,6 +190,8 @@ func changesState(op *etree.Element) bool {
 type pendingMigration struct {
 	resource *Resource
 	target   *Node
+	// ifDeparting is set if the resource needs a stop on the target only in case that node is shutting down.
+	ifDeparting bool
 }
 
 func (h *entry) isUnreadRemote(target *Node) bool {
@@ -200,6 +202,9 @@ func (h *entry) isUnreadRemote(target *Node) bool {
 // have reached.
 func (c *Cluster) stopOnMigrationTargets() {
 	for _, a := range c.pendingMigrations {
+		if a.ifDeparting && (!a.target.Online || !a.target.Shutdown) {
+			continue
+		}
 		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
 			c.requestStop(a.resource, a.target)
 		}
@@ -250,7 +255,8 @@ func (h *entry) handlePendingMigrateTo() {
 	switch {
 	case target == nil:
 	case h.n.Unclean && h.isUnreadRemote(target):
-		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{h.r, target})
+		h.r.FailedSource, h.r.FailedTarget = h.n, target
+		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target})
 	case h.n.Unclean:
 		h.c.requestStop(h.r, target)
 		h.n.MigratingTo = append(h.n.MigratingTo, target)
@@ -291,7 +297,7 @@ func (h *entry) handleMigrateToSuccess() {
 	// If the source has run a newer operation, the migration is over. In that case, a target without a
 	// history needs no special handling and is simply probed.
 	if !targetNewer && h.isUnreadRemote(t) && (!sourceNewer || !h.isUnknownOn(target)) {
-		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{r, t})
+		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{resource: r, target: t})
 	}
 	if !targetNewer && (!sourceNewer || !h.isUnknownOn(target)) && h.isRecordedByQuorate() {
 		c.fenceAbsentTarget(r, t)
@@ -439,7 +445,8 @@ func (h *entry) handleMigrateToFailure() {
 	if !targetNewer && (!sourceNewer || known) && h.isRecordedByQuorate() {
 		h.c.fenceAbsentTarget(r, t)
 	}
-	if t != nil && MayStillMigrate(h.xml.Parent(), h.xml) {
+	isOpen := t != nil && MayStillMigrate(h.xml.Parent(), h.xml)
+	if isOpen {
 		h.n.MigratingTo = append(h.n.MigratingTo, t)
 	}
 	if known && !targetNewer {
@@ -448,24 +455,29 @@ func (h *entry) handleMigrateToFailure() {
 			h.c.addRunning(r, t, false)
 			h.c.failedMigrations = append(h.c.failedMigrations, r)
 		} else if h.isUnreadRemote(t) {
-			h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{r, t})
+			h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: r, target: t})
 		}
 	} else if !sourceNewer {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
-		if !known {
-			h.stopOnDepartingTarget(t)
-		}
+	}
+	if !known && !sourceNewer || isOpen && t.Remote {
+		h.stopOnDepartingTarget(t)
 	}
 }
 
-// stopOnDepartingTarget stops the resource on the unprobed target of an unfinished migration if that node is shutting
-// down. A probe that finds nothing does not end the migration. Normally the next plan stops the resource on the target,
-// but this node would be gone by then, and would have to be fenced.
+// stopOnDepartingTarget stops the resource on the target of an unfinished migration if that node is shutting down. A probe
+// that finds nothing does not end the migration. Normally a later plan deals with the target, but this node would be gone
+// by then.
 func (h *entry) stopOnDepartingTarget(target *Node) {
-	if target != nil && target.Online && target.Shutdown && h.isRecordedByQuorate() {
+	switch {
+	case h.isUnreadRemote(target):
+		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target, ifDeparting: true})
+	case target != nil && target.Online && target.Shutdown && h.isRecordedByQuorate():
 		h.c.requestStop(h.r, target)
-		h.r.FailedSource, h.r.FailedTarget = h.n, target
+	default:
+		return
 	}
+	h.r.FailedSource, h.r.FailedTarget = h.n, target
 }
 
 func (h *entry) handleMigrateFromFailure() {
@@ -524,4 +536,35 @@ func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) boo
 		return thereBy.TransitionID > by.TransitionID
 	}
 	return thereBy.UUID == hereBy.UUID // true if the same later DC initiated both operations
+}
+
+// migratingInstance returns the instance of an anonymous clone that is migrating to or from node n, if a probe has found
+// it on the target and the other node's history has already been read. Otherwise it returns nil. Both histories describe
+// one service, so a second instance would be stopped as surplus.
+func (c *Cluster) migratingInstance(n *Node, clone *Resource, id string) *Resource {
+	own := c.History(n.Name, id)
+	to := document.ChildWith(own, "lrm_rsc_op", "operation", "migrate_to")
+	isSource := to != nil && document.Get(to, SequenceAttr) != "" && !isPendingEntry(to) && !hasChangeAfter(to, nil)
+	for _, k := range clone.Children {
+		r := k.Find(id, MatchClone)
+		switch {
+		case r == nil:
+		case r.HandedTo == n || r.FailedTarget == n:
+			if isKnownOnlyFromProbe(own) && c.IsRunByQuorate() {
+				return r
+			}
+		case isSource && len(r.ActiveOn) == 1 && r.ActiveOn[0] == c.FindNode(document.Get(to, "migrate_target")):
+			if isKnownOnlyFromProbe(c.History(r.ActiveOn[0].Name, id)) {
+				return r
+			}
+		}
+	}
+	return nil
+}
+
+// isKnownOnlyFromProbe reports whether a history shows a resource as running, but has no start, stop or migration.
+func isKnownOnlyFromProbe(history *etree.Element) bool {
+	ops := historyEntries(history)
+	isRunning := func(op *etree.Element) bool { return document.Get(op, "rc-code") == "0" }
+	return slices.ContainsFunc(ops, isRunning) && !slices.ContainsFunc(ops, changesState)
 }

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// An administrator refreshes a service that is migrating to a remote node, and then shuts that node's daemon down. The
+// migrate_to fails, but the transfer completes before the source has stopped the service. The service must not end up on
+// two nodes. The control omits the refresh.
+func TestLateArrivalOnDepartingRemoteNodeKeepsOneCopy(t *testing.T) {
+	withControl(t, func(t *testing.T, refreshes bool) {
+		c := newHookedCluster(t, hookedService+"op migrate_to timeout=90s meta allow-migrate=true\nlocation home svc 100: node1")
+		c.awaitService(1)
+		key := string(lab.NewKey())
+		for n := 1; n <= 4; n++ {
+			c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
+		}
+		c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
+		c.loadConfig(1, "primitive node4 ocf:pacemaker:remote params server=127.0.0.14")
+		c.awaitText("actions.log", "monitor node4")
+		c.awaitIdle(1)
+		c.write("hook-migrate_to-node1", 0o644, awaitResume+"; exit 1")
+		c.write("hook-stop-node1", 0o644, "sleep 3; mv active-node1 active-node4")
+		c.loadConfig(1, "location far svc 200: node4")
+		c.awaitCreation("ran-migrate_to-node1")
+		if refreshes {
+			c.run(1, "crm_resource --refresh -r svc")
+		}
+		c.pause(time.Second)
+		c.signalProcesses(4, "remoted", syscall.SIGTERM)
+		c.pause(2 * time.Second)
+		c.write("resume", 0o644, "")
+		c.awaitCreation("ran-stop-node1")
+		c.pause(15 * time.Second)
+		if active := c.activeNodes(); len(active) > 1 && c.fencings() == 0 {
+			t.Errorf("the service runs on %v and no node was fenced\nactions: %q\n%s",
+				active, c.read("actions.log"), c.run(1, "crm_mon -1f"))
+		}
+		t.Logf("active on %v after %d fencings; actions: %q", c.activeNodes(), c.fencings(), c.read("actions.log"))
+	})
+}

@@ -1,0 +1,54 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"strings"
+	"testing"
+)
+
+// An administrator refreshes a resource that is migrating to a remote node, and shuts that node down. The migrate_to times
+// out, but delivers the resource later. The resource must not start elsewhere while it runs on the remote node. Each
+// control omits the refresh.
+func TestRemoteTargetShutsDownAfterRefreshDuringMigration(t *testing.T) {
+	const refresh = "\nrefresh resource=vm after=1s"
+	for name, lasts := range map[string]string{"the source stops the resource": "10s", "the source is fenced": "20s"} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: `cluster nodes=3
+remote
+resource name=vm kind=vm prefer=node2 migrate_to=5s
+fail-action resource=vm action=migrate_to how=unkillable for=` + lasts + `
+move resource=vm to=far
+write on=migrate_to after=1s` + refresh + `
+shutdown node=far for=3m after=1s`}
+			keepsGuarantees(t, v.without(refresh), v, nil)
+		})
+	}
+}
+
+// A live migration succeeds, but the stop on its source hangs and times out. Meanwhile an administrator shuts the target
+// down and refreshes the resource. The target has stopped the resource, so only the source may be fenced. Each control
+// omits the refresh.
+func TestTargetIsNotFencedAfterRefreshAndFailedStopOnSource(t *testing.T) {
+	const cluster = `cluster nodes=5 fence-time=2s
+resource name=vm kind=vm prefer=node2 migrate_to=5s stop=5s
+fail-action resource=vm action=stop how=timeout
+`
+	const refresh = "\nrefresh resource=vm after=1s"
+	for name, steps := range map[string]string{
+		"refresh after the shutdown":  "move resource=vm to=node3\nshutdown node=node3 for=3m on=stop after=1s" + refresh,
+		"refresh before the shutdown": "move resource=vm to=node3\nwrite on=stop after=1s" + refresh + "\nshutdown node=node3 for=3m after=1s",
+		"the target is the DC":        "move resource=vm to=node1\nshutdown node=node1 for=3m on=stop after=1s" + refresh,
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := variant{text: cluster + steps}
+			keepsGuarantees(t, v.without(refresh), v, func(trace string) string {
+				if strings.Contains(trace, "may have migrated there") {
+					return "the target is fenced after its clean shutdown"
+				}
+				return ""
+			})
+		})
+	}
+}
