@@ -1,0 +1,82 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package pengine_test
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/beevik/etree"
+	"pgregory.net/rapid"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/simulate"
+)
+
+// drawGuestCluster generates a healthy cluster whose resources prefer the guest node of the container "vm".
+func drawGuestCluster(t *rapid.T) *etree.Element {
+	w := &clusterGenerator{t: t, promoted: map[string]bool{}, nodes: []string{"node1", "node2", "node3"}}
+	meta := nvpairsXML("meta_attributes", "vm-meta", "remote-node", "guest", "allow-migrate", pick(t, "migrate", "", "true"),
+		"multiple-active", pick(t, "multiple-active", "", "stop_only", "block", "stop_unexpected"))
+	resources := w.resources() + fmt.Sprintf(`<primitive id="vm" class="ocf" provider="pacemaker" type="Dummy">%s<operations>
+<op id="vm-mon" name="monitor" interval="10s" on-fail="%s"/><op id="vm-stop" name="stop" interval="0" on-fail="%s"/>
+</operations></primitive>`, meta, pick(t, "monitor", "restart", "block", "stop", "fence"), pick(t, "stop", "fence", "block"))
+	constraints := w.constraints()
+	for _, id := range w.tops {
+		if !oneIn(t, 3, "outside") {
+			constraints += fmt.Sprintf(`<rsc_location id="%s-in-guest" rsc="%[1]s" node="guest" score="500"/>`, id)
+		}
+	}
+	var nodes, states string
+	for i, name := range w.nodes {
+		nodes += fmt.Sprintf(`<node id="%d" uname="%s"/>`, i+1, name)
+		states += fmt.Sprintf(`<node_state id="%d" uname="%s" in_ccm="true" crmd="online" join="member" expected="member"/>`, i+1, name)
+	}
+	options := nvpairsXML("cluster_property_set", "options", "dc-version", "2.1.5-quorate")
+	return parse(t, fmt.Sprintf(`<cib crm_feature_set="3.20.5" validate-with="pacemaker-4.0" epoch="1" num_updates="0"
+admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_config>%s</crm_config><nodes>%s</nodes>
+<resources>%s</resources><constraints>%s</constraints>%s</configuration><status>%s</status></cib>`,
+		options, nodes, resources, constraints, w.defaults(), states))
+}
+
+// failContainer injects a failure of the container "vm" or of its connection, if they are active.
+func failContainer(t *rapid.T, root *etree.Element) string {
+	host := unpack(t, root).FindResource("vm", 0).CurrentNode()
+	if host == nil || !host.Online {
+		return "nothing"
+	}
+	failure := pick(t, "failure", "vm_monitor_10000@"+host.Name, "vm_stop_0@"+host.Name, "guest_monitor_30000@"+host.Name,
+		"vm_monitor_0@node1", "vm_monitor_0@node2") + "=1"
+	if err := injectEvents(root, simulate.Injections{Ops: []string{failure}}); err != nil {
+		t.Fatal(err)
+	}
+	return failure
+}
+
+// The general generator rarely gets as far as the failure of a guest that runs resources, so this test starts there.
+func TestInvariantsHoldAfterContainerFails(t *testing.T) {
+	setMinChecks(t, 200)
+	rapid.Check(t, func(t *rapid.T) {
+		root := drawGuestCluster(t)
+		for range maxTransitionsToStabilize {
+			if err := newWalk(root, unpack(t, root), schedule(t, root)).run(); err != nil {
+				t.Fatalf("%v\n%s", err, document.Format(root))
+			}
+		}
+		history := failContainer(t, root)
+		for round := range 2 {
+			if oneIn(t, 2, "another event") {
+				history += "\n" + randomEvent(t, root)
+			}
+			input := document.Format(root)
+			if err := randomWalk(t, root, round); err != nil {
+				if file := os.Getenv("PROPERTY_KEEP"); file != "" {
+					os.WriteFile(file, input, 0o600)
+				}
+				t.Fatalf("%v\nafter:\n%s\n%s", err, history, input)
+			}
+		}
+	})
+}
