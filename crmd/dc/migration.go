@@ -231,8 +231,9 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 
 // targetHistoryMayMislead reports whether the last operation on a migration's target may wrongly appear to be newer
 // than the migration. That is possible if different DCs requested the two operations, because they are then compared
-// by timestamp, and a clock may have been set back. The result is true only while the target still expects the
-// resource to arrive and has no migrate_from record that names the migration.
+// by timestamp, and a clock may have been set back. A probe that is really newer than a failed migrate_to misleads too,
+// because the resource may have arrived after it. The result is true only while the target still expects the resource to
+// arrive and has no migrate_from record that names the migration.
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.
@@ -242,7 +243,11 @@ func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element)
 		return false
 	}
 	last := history.Last(s.HistoryOf(uuid, m.resource))
-	return last != nil && status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.expectsArrival(uuid, m.resource)
+	if last == nil || status.NewerOp(last, record) <= 0 || !s.expectsArrival(uuid, m.resource) {
+		return false
+	}
+	isEarlyProbe := document.Get(last, "operation") == "monitor" && document.Get(record, "rc-code") != "0"
+	return isEarlyProbe || !haveSameDC(last, record)
 }
 
 // haveSameDC reports whether the same DC requested both operations.

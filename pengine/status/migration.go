@@ -460,7 +460,7 @@ func (h *entry) handleMigrateToFailure() {
 	} else if !sourceNewer {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
 	}
-	if !known && !sourceNewer || isOpen && t.Remote {
+	if !known && !sourceNewer || isOpen {
 		h.stopOnDepartingTarget(t)
 	}
 }

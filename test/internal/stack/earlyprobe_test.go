@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "testing"
+
+// A clone's migrate_to times out, but delivers the instance later. A refresh has the target probed before that, and a
+// configuration change interrupts the recovery. The probe must not hide the instance. Each control omits the refresh.
+func TestProbeBeforeLateArrivalDoesNotHideInstance(t *testing.T) {
+	const refresh = "\nrefresh resource=vm after=22s"
+	for _, target := range []string{"node4", "far"} {
+		for name, next := range map[string]string{"is banned": "ban resource=vm", "shuts down": "shutdown for=3m"} {
+			t.Run(target+" "+name, func(t *testing.T) {
+				v := variant{meta: [][3]string{{"vm-meta", "allow-migrate", "true"}}, text: `cluster nodes=5
+remote
+resource name=vm prefer=node2 migrate_to=5s kind=clone max=2 stop=5s
+move resource=vm to=node2
+fail-action resource=vm action=migrate_to how=unkillable for=20s
+move resource=vm to=` + target + `
+ban resource=vm node=node2 after=0s
+write on=migrate_to after=22s
+` + next + " after=1ms node=" + target + refresh + `
+write after=500ms`}
+				keepsGuarantees(t, v.without(refresh), v, nil)
+			})
+		}
+	}
+}
