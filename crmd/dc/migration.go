@@ -118,6 +118,8 @@ func (s *nodeStates) takeMigrationOrders(isLost func(source string) bool) {
 			kept = append(kept, o)
 		case o.Arrived:
 			// The migration is over. A former DC may have erased the source's record after a fencing.
+		case s.isWrittenOff(o.Source) && !s.HasHistory(o.Source) && s.hasStoppedCleanly(attrs.NodeID(s.Root, o.Target)):
+			// A former DC has fenced the source. If it had not dealt with the target, it would have left an [unprobedAttr].
 		case document.Get(migrateToRecord(s.HistoryOf(o.Source, o.Resource)), "transition-key") != o.Key:
 			s.noteInterruptedMigration(o.Resource, o.Source, o.Target)
 		}
