@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pengine/status"
 )
 
 // drawGuestCluster generates a healthy cluster whose resources prefer the guest node of the container "vm".
@@ -35,20 +36,34 @@ func drawGuestCluster(t *rapid.T) *etree.Element {
 		states += fmt.Sprintf(`<node_state id="%d" uname="%s" in_ccm="true" crmd="online" join="member" expected="member"/>`, i+1, name)
 	}
 	options := nvpairsXML("cluster_property_set", "options", "dc-version", "2.1.5-quorate")
+	defaults := w.defaults()
+	if oneIn(t, 4, "failures block") {
+		defaults += "<op_defaults>" + nvpairsXML("meta_attributes", "op-defaults", "on-fail", "block") + "</op_defaults>"
+	}
 	return parse(t, fmt.Sprintf(`<cib crm_feature_set="3.20.5" validate-with="pacemaker-4.0" epoch="1" num_updates="0"
 admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_config>%s</crm_config><nodes>%s</nodes>
 <resources>%s</resources><constraints>%s</constraints>%s</configuration><status>%s</status></cib>`,
-		options, nodes, resources, constraints, w.defaults(), states))
+		options, nodes, resources, constraints, defaults, states))
 }
 
-// failContainer injects a failure of the container "vm" or of its connection, if they are active.
+// failContainer injects a failure of an active container or connection. That includes those of bundles and remote nodes.
 func failContainer(t *rapid.T, root *etree.Element) string {
-	host := unpack(t, root).FindResource("vm", 0).CurrentNode()
-	if host == nil || !host.Online {
+	var failures []string
+	for _, r := range primitives(unpack(t, root)) {
+		host := r.CurrentNode()
+		if host == nil || !host.Online || !r.Is(status.IsConnection) {
+			continue
+		}
+		failures = append(failures, r.ID+"_monitor_30000@"+host.Name, r.ID+"_stop_0@"+host.Name)
+		if l := r.Launcher; l != nil && l.CurrentNode() != nil {
+			on, interval := l.CurrentNode().Name, map[bool]string{false: "10000", true: "60000"}[l.InBundle()]
+			failures = append(failures, l.ID+"_monitor_"+interval+"@"+on, l.ID+"_stop_0@"+on, l.ID+"_monitor_0@node1", l.ID+"_monitor_0@node2")
+		}
+	}
+	if len(failures) == 0 {
 		return "nothing"
 	}
-	failure := pick(t, "failure", "vm_monitor_10000@"+host.Name, "vm_stop_0@"+host.Name, "guest_monitor_30000@"+host.Name,
-		"vm_monitor_0@node1", "vm_monitor_0@node2") + "=1"
+	failure := pick(t, "failure", failures...) + "=1"
 	if err := injectEvents(root, simulate.Injections{Ops: []string{failure}}); err != nil {
 		t.Fatal(err)
 	}
