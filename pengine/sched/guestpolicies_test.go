@@ -3,7 +3,10 @@
 
 package sched_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // The service p runs in the guest g on n1, and prefers n2.
 const serviceLeavingGuest = `primitive p
@@ -69,4 +72,26 @@ func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", text+"ran n1 b-podman-1 stop rc=1")
 	w.checkAbsent(t, "p_promote")
 	w.checkAbsent(t, "p_start_0@b-1")
+}
+
+// A guest restarts, which ends an unmanaged resource in it. Nothing starts that resource again, so its dependent must not
+// start either. The guest itself must still be recovered.
+func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEndsWithGuest(t *testing.T) {
+	const guest = runningGuest + "primitive vm meta.remote-node=g op.monitor=10s\nran n1 vm monitor interval=10s rc=1\n"
+	for _, prerequisite := range []string{
+		"primitive a meta.maintenance=true",
+		"primitive a meta.is-managed=false",
+		"group a meta.is-managed=false\n  primitive member",
+		"clone a meta.is-managed=false meta.clone-max=1\n  primitive member",
+	} {
+		id := map[bool]string{false: "a", true: "member"}[strings.Contains(prerequisite, "member")]
+		history := strings.ReplaceAll("\nran n1 X monitor rc=7\nran n2 X monitor rc=7\nran g X start\n", "X", id)
+		for _, constraint := range []string{"order o a p", "colocation c p a INFINITY"} {
+			t.Run(prerequisite+" "+constraint, func(t *testing.T) {
+				w := scheduleOnTwoNodes(t, "", guest+prerequisite+history+serviceLeavingGuest+constraint)
+				w.checkAbsent(t, "p_start")
+				w.checkOrder(t, "vm_stop_0@n1", "g_start_0@n1")
+			})
+		}
+	}
 }

@@ -49,6 +49,12 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
+// stopsGuest reports whether n is a guest node that the plan fences. That also ends the unmanaged resources on n, so they
+// must not satisfy the constraints of their dependents.
+func (s *scheduler) stopsGuest(n *node) bool {
+	return n.IsGuest() && n.RemoteReset && n.Connection.Launcher.Is(status.Managed) && s.c.IsRunByQuorate()
+}
+
 // guestToReset returns the guest node of a container if that guest has to be fenced, which requires the container's stop.
 // Otherwise it returns nil.
 func (r *rsc) guestToReset() *node {
