@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// drawGuestCluster generates a healthy cluster whose resources prefer the guest node of the container "vm".
+// drawGuestCluster generates a healthy cluster whose resources prefer a remote node or the guest of the container "vm".
 func drawGuestCluster(t *rapid.T) *etree.Element {
 	w := &clusterGenerator{t: t, promoted: map[string]bool{}, nodes: []string{"node1", "node2", "node3"}}
 	meta := nvpairsXML("meta_attributes", "vm-meta", "remote-node", "guest", "allow-migrate", pick(t, "migrate", "", "true"),
@@ -24,10 +24,11 @@ func drawGuestCluster(t *rapid.T) *etree.Element {
 	resources := w.resources() + fmt.Sprintf(`<primitive id="vm" class="ocf" provider="pacemaker" type="Dummy">%s<operations>
 <op id="vm-mon" name="monitor" interval="10s" on-fail="%s"/><op id="vm-stop" name="stop" interval="0" on-fail="%s"/>
 </operations></primitive>`, meta, pick(t, "monitor", "restart", "block", "stop", "fence"), pick(t, "stop", "fence", "block"))
-	constraints := w.constraints()
+	resources += `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`
+	constraints, home := w.constraints(), pick(t, "home", "guest", "guest", "far")
 	for _, id := range w.tops {
 		if !oneIn(t, 3, "outside") {
-			constraints += fmt.Sprintf(`<rsc_location id="%s-in-guest" rsc="%[1]s" node="guest" score="500"/>`, id)
+			constraints += fmt.Sprintf(`<rsc_location id="%s-home" rsc="%[1]s" node="%s" score="500"/>`, id, home)
 		}
 	}
 	var nodes, states string
