@@ -33,25 +33,11 @@ type roleHolds struct {
 // is already stopped or demoted, or if its node is about to be fenced anyway.
 func (h *roleHolds) add(r *rsc, task string, cause *action) {
 	held := heldRole{r, task}
-	if cause == nil || h.causes[held] != nil || !r.hasLastingRole(task) && !h.keepsGuestOf(r, task) {
+	if cause == nil || h.causes[held] != nil || !r.hasLastingRole(task) {
 		return
 	}
 	h.list, h.causes[held] = append(h.list, held), cause
 	h.add(r, taskStop, cause)
-	if guest := r.guestToReset(); guest != nil && task == taskStop {
-		for _, inner := range guest.Running {
-			h.add(r.s.of[inner], taskDemote, cause)
-			h.add(r.s.of[inner], taskStop, cause)
-		}
-	}
-}
-
-// keepsGuestOf reports whether a primitive keeps its role in a guest that was to be fenced, because the guest's container
-// must not stop. For a demotion, the primitive must be promoted.
-func (h *roleHolds) keepsGuestOf(r *rsc, task string) bool {
-	return (task == taskStop || r.Role == status.RolePromoted) && slices.ContainsFunc(r.ActiveOn, func(n *node) bool {
-		return n.IsGuest() && h.causes[heldRole{r.s.of[n.Connection.Launcher], taskStop}] != nil
-	})
 }
 
 // isAlreadyEnded reports whether the action stops a clone or bundle that is already stopped, or demotes one that has

@@ -366,16 +366,11 @@ func (r *rsc) stopsVsFencing(f *action) {
 	if len(stops) > 0 && implicit {
 		parentStop = r.top().latestAction("", taskStop, nil)
 	}
-	// A guest's fencing cannot run if its container cannot stop. It then implies no stops or demotions either.
-	rel := relGuestAllowed
-	if f.node.IsGuest() && r.s.c.IsRunByQuorate() {
-		rel |= relUnrunnableFirstBlocks
-	}
 	for _, a := range stops {
 		a.set(pseudo | runnable)
 		if implicit {
 			if !r.InBundle() {
-				order(f, a, rel)
+				order(f, a, relGuestAllowed)
 			}
 			order(f, parentStop, relGuestAllowed)
 		}
@@ -389,7 +384,7 @@ func (r *rsc) stopsVsFencing(f *action) {
 		}
 		a.set(pseudo | runnable)
 		if !r.InBundle() && implicit {
-			order(f, a, rel|relOrdered)
+			order(f, a, relGuestAllowed|relOrdered)
 		}
 	}
 }

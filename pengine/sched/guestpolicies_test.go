@@ -30,8 +30,8 @@ func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
 	}
 	t.Run("block", func(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", plan("block"))
-		w.checkAbsent(t, "p_start")
-		w.checkAbsent(t, "stonith")
+		w.checkNeverRuns(t, "p_start")
+		w.checkNeverRuns(t, "stonith")
 	})
 }
 
@@ -39,8 +39,8 @@ func TestGuestIsFencedOnlyByStopOnItsHost(t *testing.T) {
 func TestFailedStopIsBlockedInGuestWithUnmanagedContainer(t *testing.T) {
 	w := scheduleOnTwoNodes(t, "", runningGuest+"primitive vm meta.remote-node=g meta.maintenance=true\n"+
 		serviceLeavingGuest+"ran g p stop rc=1\n")
-	w.checkAbsent(t, "p_stop")
-	w.checkAbsent(t, "p_start")
+	w.checkNeverRuns(t, "p_stop")
+	w.checkNeverRuns(t, "p_start")
 }
 
 // A container that cannot stop leaves its guest running. Nothing in that guest may count as stopped or demoted.
@@ -55,10 +55,10 @@ func TestGuestWhoseContainerCannotStopKeepsItsResources(t *testing.T) {
 	} {
 		t.Run(cause, func(t *testing.T) {
 			guest := runningGuest + container
-			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest).checkAbsent(t, "p_start")
-			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest+stoppingBase+"order o base p\n").checkAbsent(t, "base_stop")
+			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest).checkNeverRuns(t, "p_start")
+			scheduleOnTwoNodes(t, "", guest+serviceLeavingGuest+stoppingBase+"order o base p\n").checkNeverRuns(t, "base_stop")
 			promoted := promotableClone + "ran g p start\nran g p promote\nran n2 p start\nran n1 p start\n"
-			scheduleOnTwoNodes(t, "", guest+promoted).checkAbsent(t, "p_promote")
+			scheduleOnTwoNodes(t, "", guest+promoted).checkNeverRuns(t, "p_promote")
 		})
 	}
 }
@@ -70,8 +70,8 @@ func TestReplicaWhoseContainerCannotStopStaysPromoted(t *testing.T) {
 	scheduleOnTwoNodes(t, "", text+"ran n1 b-podman-1 monitor interval=60s rc=1").checkOrder(t, "b-podman-1_stop_0@n1", "p_promote_0@b-0")
 
 	w := scheduleOnTwoNodes(t, "", text+"ran n1 b-podman-1 stop rc=1")
-	w.checkAbsent(t, "p_promote")
-	w.checkAbsent(t, "p_start_0@b-1")
+	w.checkNeverRuns(t, "p_promote")
+	w.checkNeverRuns(t, "p_start_0@b-1")
 }
 
 // A guest restarts, which ends an unmanaged resource in it. Nothing starts that resource again, so its dependent must not
@@ -89,9 +89,19 @@ func TestDependentDoesNotStartAfterUnmanagedPrerequisiteEndsWithGuest(t *testing
 		for _, constraint := range []string{"order o a p", "colocation c p a INFINITY"} {
 			t.Run(prerequisite+" "+constraint, func(t *testing.T) {
 				w := scheduleOnTwoNodes(t, "", guest+prerequisite+history+serviceLeavingGuest+constraint)
-				w.checkAbsent(t, "p_start")
+				w.checkNeverRuns(t, "p_start")
 				w.checkOrder(t, "vm_stop_0@n1", "g_start_0@n1")
 			})
+		}
+	}
+}
+
+// checkNeverRuns checks that the actions with a prefix are absent, or wait for an action that is not in the graph.
+func (w waitingGraph) checkNeverRuns(t *testing.T, prefix string) {
+	t.Helper()
+	for name := range w {
+		if strings.HasPrefix(name, prefix) && !w.waits(name, "", map[string]bool{}) {
+			t.Errorf("%s can run in %q", name, w)
 		}
 	}
 }

@@ -446,12 +446,7 @@ func (c *Cluster) applyOnFail(r *Resource, n *Node, onFail OnFail, active bool) 
 		r.Set(Failed)
 		c.addIntent(Intent{Kind: IntentDemote, Rsc: r, Node: n})
 	case OnFailFence:
-		c.FenceNode(n, r.ID+" failed there", false)
-		if n.IsGuest() && !n.Connection.Launcher.Is(Managed) && r.Is(Managed) && c.IsRunByQuorate() {
-			c.warnf("resource %s is blocked, because guest node %s cannot be fenced while its container %s is unmanaged",
-				r.ID, n.Name, n.Connection.Launcher.ID)
-			c.applyOnFail(r, n, OnFailBlock, active)
-		}
+		c.fenceAfterFailure(r, n)
 	case OnFailStandby:
 		n.Standby, n.StandbyOnFail = true, true
 	case OnFailBlock:

@@ -442,10 +442,13 @@ func (h *entry) handleMigrateToFailure() {
 	from := h.findMigrateFrom(source, target, ExitOK)
 	t, known := h.c.FindNode(target), !h.isUnknownOn(target)
 	sourceNewer, targetNewer := h.changedAfter(source, h.xml), h.hasTargetActed(source, target, from)
+	isOpen := t != nil && MayStillMigrate(h.xml.Parent(), h.xml)
+	if sourceNewer && !isOpen && h.isRecordedByQuorate() && isKnownOnlyFromProbe(h.c.History(target, h.historyID())) {
+		return // The migration is over, and the target's own history shows what runs there.
+	}
 	if !targetNewer && (!sourceNewer || known) && h.isRecordedByQuorate() {
 		h.c.fenceAbsentTarget(r, t)
 	}
-	isOpen := t != nil && MayStillMigrate(h.xml.Parent(), h.xml)
 	if isOpen {
 		h.n.MigratingTo = append(h.n.MigratingTo, t)
 	}
@@ -542,21 +545,18 @@ func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) boo
 // it on the target and the other node's history has already been read. Otherwise it returns nil. Both histories describe
 // one service, so a second instance would be stopped as surplus.
 func (c *Cluster) migratingInstance(n *Node, clone *Resource, id string) *Resource {
-	own := c.History(n.Name, id)
-	to := document.ChildWith(own, "lrm_rsc_op", "operation", "migrate_to")
-	isSource := to != nil && document.Get(to, SequenceAttr) != "" && !isPendingEntry(to) && !hasChangeAfter(to, nil)
+	isFound := func(source, target *Node) bool {
+		to := document.ChildWith(c.History(source.Name, id), "lrm_rsc_op", "operation", "migrate_to")
+		return document.Get(to, SequenceAttr) != "" && c.FindNode(document.Get(to, "migrate_target")) == target &&
+			!isPendingEntry(to) && !hasChangeAfter(to, nil) && isKnownOnlyFromProbe(c.History(target.Name, id))
+	}
 	for _, k := range clone.Children {
 		r := k.Find(id, MatchClone)
-		switch {
-		case r == nil:
-		case r.HandedTo == n || r.FailedTarget == n:
-			if isKnownOnlyFromProbe(own) && c.IsRunByQuorate() {
-				return r
-			}
-		case isSource && len(r.ActiveOn) == 1 && r.ActiveOn[0] == c.FindNode(document.Get(to, "migrate_target")):
-			if isKnownOnlyFromProbe(c.History(r.ActiveOn[0].Name, id)) {
-				return r
-			}
+		if r == nil || !r.Is(Migratable) && r.HandedTo == nil && r.FailedTarget == nil {
+			continue
+		}
+		if slices.ContainsFunc(r.ActiveOn, func(other *Node) bool { return other != n && (isFound(other, n) || isFound(n, other)) }) {
+			return r
 		}
 	}
 	return nil

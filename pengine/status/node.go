@@ -4,7 +4,6 @@
 package status
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -247,28 +246,15 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	}
 }
 
-// hasBlockedContainer reports whether n is a guest node whose container may be running, but must not be stopped because
-// of on-fail=block or multiple-active=block. Such a guest cannot be fenced.
-func (n *Node) hasBlockedContainer() bool {
-	if !n.IsGuest() {
-		return false
-	}
-	l := n.Connection.Launcher
-	return l.Is(Blocked) && !l.Is(Managed) && slices.ContainsFunc(l.ActiveOn, func(host *Node) bool { return !host.Unclean })
-}
-
-// blockResourcesInUnfenceableGuests blocks the resources in each guest node that needs a fencing but cannot get one.
-// Pacemaker considers them stopped, and starts them elsewhere.
-func (c *Cluster) blockResourcesInUnfenceableGuests() {
-	for _, n := range c.Nodes {
-		if !n.RemoteReset || !n.hasBlockedContainer() || len(n.Running) == 0 || !c.IsRunByQuorate() {
-			continue
-		}
-		c.warnf("the resources on guest node %s are blocked until its container %s is cleaned up", n.Name, n.Connection.Launcher.ID)
-		for _, r := range n.Running {
-			r.Clear(Managed)
-			r.Set(Blocked)
-		}
+// fenceAfterFailure fences the node on which a resource has failed. If that is a guest whose container must not be
+// stopped, it blocks the resource instead.
+func (c *Cluster) fenceAfterFailure(r *Resource, n *Node) {
+	c.FenceNode(n, r.ID+" failed there", false)
+	if n.IsGuest() && !n.Connection.Launcher.Is(Managed) && r.Is(Managed) && c.IsRunByQuorate() {
+		c.warnf("resource %s is blocked, because guest node %s cannot be fenced while its container %s is unmanaged",
+			r.ID, n.Name, n.Connection.Launcher.ID)
+		r.Clear(Managed)
+		r.Set(Blocked)
 	}
 }
 

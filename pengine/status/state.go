@@ -66,7 +66,6 @@ func (c *Cluster) unpackStatus() {
 	c.recoverFailedMigrations()
 	c.assignSourceStops()
 	c.fenceUnprobedTargets()
-	c.blockResourcesInUnfenceableGuests()
 }
 
 // isUnknownButUnused reports whether a remote node's state is unknown only because the node has never been connected.

@@ -76,7 +76,7 @@ func TestServiceStaysInGuestOfBlockedContainer(t *testing.T) {
 		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 meta remote-node=g remote-addr=127.0.0.15 " +
 			"op monitor interval=1s on-fail=block\nlocation host vm 100: node3\n" + tracedService + "location far svc 200: g"
 		fails  = `|sh touch broken; sed -i 's/^ip=/if [ -e broken -a $a.$r = monitor.vm ]; then exit 1; fi; &/' ocf/*/*|sleep 8|never start svc`
-		status = "|sh QUORATE_ROOT=$PWD/node2 quorate crm_mon -1 >status; grep 'svc.*blocked' status"
+		status = "|sh QUORATE_ROOT=$PWD/node2 quorate crm_mon -1 >status; grep 'Recovery Blocked' status"
 		repair = "|sh rm broken|crm resource cleanup vm|idle|crm resource move svc node2|file up.svc.node2"
 	)
 	runWalkCases(t, map[string]string{"monitor fails": guest + fails + status + repair})

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// The resource d is ordered after the container vm, and is blocked if its stop fails.
+const (
+	containerDependent = "primitive d ocf:test:traced op stop interval=0 timeout=20s on-fail=block\n" +
+		"location dhome d inf: node2\norder o Mandatory: vm d\n"
+	breakContainer          = `|sh touch broken; sed -i 's/^ip=/if [ -e broken -a $a.$r = monitor.vm ]; then exit 1; fi; &/' ocf/*/*`
+	blockContainerDependent = "|sh touch fail.stop.d|crm resource stop d|event stop d node2 fails|sleep 2"
+)
+
+// A bundle runs in a guest whose container has failed but cannot be stopped. The guest keeps running, so the replica must
+// not start on another node. In the control, the container can stop.
+func TestBundleStaysInGuestWhoseContainerCannotStop(t *testing.T) {
+	const (
+		config    = tracedGuest + containerDependent + "bundle box podman image=i\nlocation inside box 200: g|file up.box-podman-0.vm@node3"
+		fails     = breakContainer
+		moves     = "|sleep 5|crm resource move box node1|sleep 6"
+		stopFails = "|sh touch fail.stop.box-podman-0|crm resource move box node1|sleep 8"
+	)
+	runWalkCases(t, map[string]string{
+		"control":                    config + fails + "|event stop vm node3|sh rm broken|idle|try crm resource move box node1|file up.box-podman-0.node1",
+		"control with a failed stop": config + stopFails + "|file up.box-podman-0.node1",
+		"failed stop":                config + blockContainerDependent + stopFails,
+		"failed stop of dependent":   config + "|sh touch fail.stop.d" + stopFails,
+		"late move":                  config + blockContainerDependent + fails + moves,
+		"maintenance": config + "|sh echo 4 >slow.stop.d" + fails +
+			"|event stop d node2 begins|crm resource move box node1|crm resource maintenance vm on|sleep 10",
+		"stickiness": config + "|crm resource meta box set resource-stickiness 50|load location inside box 10: node1|idle" +
+			blockContainerDependent + fails + "|sleep 8",
+	})
+}
+
+// A demotion with on-fail=fence fails in a guest whose container cannot be stopped. The instance may still be promoted,
+// so no other instance may be promoted. In the control, the container can stop.
+func TestFailedDemotionInGuestThatCannotBeFencedBlocksPromotion(t *testing.T) {
+	const (
+		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1 op demote interval=0 timeout=20s on-fail=fence\n" +
+			"clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 100: g|file top.db.vm@node3"
+		moves = "|sh touch fail.demote.db|load location lead dbs role=Promoted 200: node1|event demote db vm@node3 fails|sleep 7"
+	)
+	runWalkCases(t, map[string]string{
+		"control":           config + moves + "|file top.db.node1",
+		"blocked dependent": config + blockContainerDependent + moves,
+	})
+}
+
+// The host of a guest is cut off, which also forces a prerequisite of a group in the guest to stop. That stop must wait for
+// the fencing of the host. In the control, no dependent of the container is blocked.
+func TestPrerequisiteWaitsForHostDespiteBlockedDependent(t *testing.T) {
+	const (
+		config = tracedGuest + containerDependent + tracedService + "group apps svc\nlocation far apps inf: g\n" +
+			"primitive root ocf:test:traced\nlocation roothome root 100: node3\nlocation rootout root -inf: g\n" +
+			"primitive base ocf:test:traced params serves=up.svc\nlocation basehome base 100: node2\nlocation rootaway root -inf: node1\nlocation baseout base -inf: g\n" +
+			"colocation apart -inf: base root\norder o2 Mandatory: base apps|file up.svc.vm@node3"
+		loss = "|sh echo 15 >slow.stop.svc|isolate|event fenced node3|sleep 4"
+	)
+	runWalkCases(t, map[string]string{
+		"control":           config + loss,
+		"blocked dependent": config + blockContainerDependent + loss,
+		"maintenance":       config + "|crm resource maintenance vm on|idle" + loss,
+	})
+}
+
+// A migration from node1 to node2 failed and was recovered. Later, both nodes run an instance, and node2 is probed again
+// during its maintenance. A third instance must not start. In the control, the migration succeeds.
+func TestOldFailedMigrationDoesNotExceedCloneMax(t *testing.T) {
+	const (
+		config = "primitive svc ocf:test:traced params many=1 meta allow-migrate=true op monitor interval=2s\n" +
+			"clone many svc meta clone-max=2\nlocation away many -inf: node2" +
+			`|sh sed -i 's/^promote)$/migrate_to) rm up.$r.$m ;; migrate_from) touch up.$r.$m ;; promote)/' ocf/test/traced`
+		fails = "|sh touch fail.migrate_to.svc"
+		moves = "|load location away many -inf: node1|file up.svc.node2|idle|load location away many -inf: node3|file up.svc.node1|idle" +
+			"|crm configure delete away|idle"
+		maintenance = "|crm node maintenance node2|idle"
+		refresh     = "|crm_resource --refresh -r svc -N node2"
+		restart     = "|stop 2|start 2|sleep 3"
+		check       = "|sleep 5|sh test $(ls up.svc.* >list; wc -l <list) -eq 2"
+	)
+	runWalkCases(t, map[string]string{
+		"control": config + moves + maintenance + restart + check,
+		"refresh": config + fails + moves + maintenance + refresh + check,
+		"restart": config + fails + moves + maintenance + restart + check,
+		"managed": config + fails + moves + "|sh : >events.log" + refresh + "|sleep 5|never stop svc",
+	})
+}
+
+// The host of a guest dies while a dependent of the container is blocked. The guest's service must be recovered.
+func TestServiceOfGuestIsRecoveredDespiteBlockedDependent(t *testing.T) {
+	const (
+		config = tracedGuest + containerDependent + tracedService + "location far svc 200: g|file up.svc.vm@node3"
+		loss   = "|off 3|event fenced node3|sleep 8|sh ls up.svc.*"
+	)
+	runWalkCases(t, map[string]string{"control": config + loss, "blocked dependent": config + blockContainerDependent + loss})
+}
+
+// A demotion fails in a guest, and so does the monitor of its container. An administrator puts the container in maintenance
+// before it has stopped. The instance is still promoted, so no other instance may be promoted. Each control omits one cause.
+func TestFailedDemotionInGuestOfUnmanagedContainerBlocksPromotion(t *testing.T) {
+	const (
+		config = tracedGuest + containerDependent + "primitive db ocf:test:traced params many=1\n" +
+			"clone dbs db meta promotable=true\nlocation lead dbs role=Promoted 100: g|file top.db.vm@node3" +
+			"|sh echo 3 >slow.demote.db; echo 3 >slow.stop.d"
+		fails = "|sh touch fail.demote.db"
+		moves = "|load location lead dbs role=Promoted 200: node1|event demote db vm@node3 begins" + breakContainer +
+			"|event stop d node2 begins"
+		maintenance = "|crm resource maintenance vm on"
+		waits       = "|sleep 8"
+	)
+	runWalkCases(t, map[string]string{
+		"control without maintenance":     config + fails + moves + waits,
+		"control without failed demotion": config + moves + maintenance + waits,
+		"maintenance":                     config + fails + moves + maintenance + waits,
+	})
+}
