@@ -231,11 +231,13 @@ func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) b
 	return last == nil || history.Runs(last) || s.hasMigrateFrom(m, record) || status.NewerOp(last, record) > 0
 }
 
-// targetHistoryMayMislead reports whether the last operation on a migration's target may wrongly appear to be newer
-// than the migration. That is possible if different DCs requested the two operations, because they are then compared
-// by timestamp, and a clock may have been set back. A probe that is really newer than a failed migrate_to misleads too,
-// because the resource may have arrived after it. The result is true only while the target still expects the resource to
-// arrive and has no migrate_from record that names the migration.
+// targetHistoryMayMislead reports whether the last operation on a migration's target may hide the resource, although it
+// appears to be newer than the migration. Unless a migrate_from record names the migration, that is possible in two cases:
+//
+//   - The operation is a probe that has not found the resource, and migrate_to has failed. The resource may have arrived
+//     after the probe.
+//   - Different DCs requested the two operations, and the target still expects the resource. The operations are then
+//     compared by timestamp, and a clock may have been set back.
 //
 // The result is false for a target that has shut down. Such a node cannot be probed, so distrusting its history would
 // get it fenced.
@@ -245,11 +247,14 @@ func (s *nodeStates) targetHistoryMayMislead(m migration, record *etree.Element)
 		return false
 	}
 	last := history.Last(s.HistoryOf(uuid, m.resource))
-	if last == nil || status.NewerOp(last, record) <= 0 || !s.expectsArrival(uuid, m.resource) {
+	if last == nil || status.NewerOp(last, record) <= 0 && !history.IsPending(last) {
 		return false
 	}
-	isEarlyProbe := document.Get(last, "operation") == "monitor" && document.Get(record, "rc-code") != "0"
-	return isEarlyProbe || !haveSameDC(last, record)
+	isProbe := document.Get(last, "operation") == "monitor" && status.HistoryInterval(last) == 0
+	if isProbe && (document.Get(last, "rc-code") == "7" || history.IsPending(last)) && document.Get(record, "rc-code") != "0" {
+		return document.Get(s.NodeState(uuid), "absent") != "true"
+	}
+	return status.NewerOp(last, record) > 0 && !haveSameDC(last, record) && s.expectsArrival(uuid, m.resource)
 }
 
 // haveSameDC reports whether the same DC requested both operations.

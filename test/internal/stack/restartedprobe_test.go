@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "testing"
+
+// The controller of a migration's target restarts during migrate_to, and an administrator refreshes the resource. The
+// migrate_to times out, the target is probed, and the resource arrives after that probe. The resource must not start
+// elsewhere. The controls omit either the restart or the refresh.
+func TestEarlyProbeOnRestartedTargetDoesNotHideArrival(t *testing.T) {
+	const (
+		restart = "\nkill daemon=crmd node=node3 after=2s"
+		refresh = "\nrefresh resource=vm after=2s"
+	)
+	for name, steps := range map[string]string{
+		"the move is taken back":  restart + refresh + "\nmove resource=vm to=node2 after=1s",
+		"the refresh comes first": refresh + restart + "\nmove resource=vm to=node2 after=1s",
+		"the move stays":          restart + refresh,
+	} {
+		v := variant{text: `cluster nodes=3
+resource name=vm kind=vm prefer=node2 migrate_to=5s
+fail-action resource=vm action=migrate_to how=unkillable for=10s
+move resource=vm to=node3
+write on=migrate_to after=1s` + steps}
+		t.Run(name+", without the restart", func(t *testing.T) { keepsGuarantees(t, v.without(restart), v, nil) })
+		t.Run(name+", without the refresh", func(t *testing.T) { keepsGuarantees(t, v.without(refresh), v, nil) })
+	}
+}
