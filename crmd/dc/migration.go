@@ -361,7 +361,7 @@ func (s *nodeStates) reprobe(m *migration) (done bool) {
 	case m.retryAt > s.Now.Mono:
 		return false
 	case last == nil && (m.retryAt == 0 || !hasJoined):
-		return true // After an error, the history is gone only from the CIB, and the target may write it back.
+		return true // A joined target that has answered with an error may still have the history, so it is asked again.
 	case history.IsPending(last):
 		return false // the operation may have checked the resource before the migration finished
 	case history.Runs(last):
