@@ -14,7 +14,7 @@ func TestEarlyProbeOnRestartedTargetDoesNotHideArrival(t *testing.T) {
 		refresh = "\nrefresh resource=vm after=2s"
 	)
 	for name, steps := range map[string]string{
-		"the move is taken back":  restart + refresh + "\nmove resource=vm to=node2 after=1s",
+		"the move is reverted":    restart + refresh + "\nmove resource=vm to=node2 after=1s",
 		"the refresh comes first": refresh + restart + "\nmove resource=vm to=node2 after=1s",
 		"the move stays":          restart + refresh,
 	} {
