@@ -29,8 +29,8 @@ const (
 	// confirmEvery is the number of heartbeat intervals between probes that confirm the current path MTU. An
 	// unanswered probe is repeated after two thirds of an interval, up to maxUnanswered times.
 	//
-	// With these values, a drop in the path MTU is detected within four heartbeat intervals. Detection must take less
-	// than the token timeout, because a node leaves the ring if it misses packets for that long.
+	// With these values, packets are split within four heartbeat intervals of a drop in the path MTU; see [Core.SafeMTU].
+	// That must take less than the token timeout, because a node leaves the ring if it misses packets for that long.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
