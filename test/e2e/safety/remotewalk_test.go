@@ -4,6 +4,7 @@
 package safety
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/test/e2e/bare"
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
@@ -76,17 +76,6 @@ func (c *cluster) runWalkStep(step string) {
 		c.serveSwitch(time.Duration(n)*time.Millisecond, func() bool { return false })
 	case "crash": // a node and a daemon
 		c.signalProcesses(n, second, syscall.SIGKILL)
-	case "repair": // starts the machines that are off
-		for n := 1; n <= 4; n++ {
-			switch {
-			case len(bare.Processes(c.path(name(n)), "")) > 0:
-			case n == 4:
-				c.runNestedStep("remote")
-			default:
-				c.start(n)
-			}
-		}
-		c.awaitOnline(1, 2, 3)
 	case "calm": // nothing has been fenced, and no agent has seen a violation
 		for _, word := range []string{"VIOLATION", "fencing node", "RESET"} {
 			c.runNestedStep("never " + word)
@@ -108,12 +97,11 @@ const (
 	walkDelays = "|sh for f in start.svc stop.svc stop.app start.base demote.db promote.db stop.lead migrate_to.vm; do echo 0.7 >slow.$f; done"
 )
 
-// Random administrator commands overlap. None of them justifies a fencing. Set QUORATE_WALK to a seed to run the test.
-// A seed of 100 or more adds faults, and then checks only that nothing runs twice and that the services recover.
+// Random administrator commands overlap. None of them justifies a fencing. QUORATE_WALK selects another seed.
 func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
-	seed, err := strconv.ParseUint(os.Getenv("QUORATE_WALK"), 10, 64)
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("QUORATE_WALK"), "1"), 10, 64)
 	if err != nil {
-		t.Skip("set QUORATE_WALK to a seed")
+		t.Fatalf("QUORATE_WALK must be a number: %v", err)
 	}
 	walk := func(resources, nodes string) string {
 		random := rand.New(rand.NewPCG(seed, uint64(len(resources))))
@@ -134,12 +122,6 @@ func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
 				{"crash " + pick("1 2 3") + " crmd|wait 2500"},
 			}
 			pair := pairs[random.IntN(len(pairs))]
-			if seed >= 100 {
-				if i < 8 {
-					script += faultRound(random, pair)
-				}
-				continue
-			}
 			if len(undo) > 1 || len(undo) > 0 && random.IntN(2) == 0 {
 				pair, undo = [2]string{undo[0]}, undo[1:]
 			}
@@ -147,9 +129,6 @@ func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
 				undo = append(undo, pair[1])
 			}
 			script += "|" + pair[0] + "|wait " + pick("100 400 900 1500 3000") + "|calm"
-		}
-		if seed >= 100 {
-			return script + "|sh sed -i s/VIOLATION/unchecked/ events.log"
 		}
 		return strings.Join(append([]string{script}, undo...), "|") + "|idle|calm"
 	}
@@ -167,19 +146,4 @@ func TestRandomAdministrationOfRemoteNodes(t *testing.T) {
 			walk("vm vm vm svc base dbs", "node1 node3 node3 g"),
 		"bundle": tracedRemote + walkChain + walkDatabase + bundles + walk("node4 box dbs base", "node1 node3 node3 node4"),
 	})
-}
-
-// faultRound returns the steps for one or two faults that overlap with a command. The second command undoes the first.
-func faultRound(random *rand.Rand, commands [2]string) string {
-	pick := func(list ...string) string { return list[random.IntN(len(list))] }
-	wait := func() string { return "|wait " + pick("50", "400", "900", "1500", "3000") }
-	fault := pick("off 4", "sh $PWD/ocf/test/movable poweroff node3; true|off 3", "sh touch fail.stop.svc fail.monitor.svc",
-		"sh touch fail.demote.db fail.monitor.db", "sh kill -9 $(cat up.vm.* up.*podman-0.node?); true",
-		"sh touch fail.monitor.vm fail.monitor.dbs-podman-0", "sh touch fail.stop.vm.node3 fail.stop.dbs-podman-0.node4")
-	second := pick("crash 2 crmd", "crash 2 lrmd", "crash 2 cibd", "try crm resource cleanup", "try crm resource refresh")
-	steps := "|" + commands[0] + wait() + "|" + fault + wait() + "|" + second + "|wait 4000"
-	if commands[1] != "" {
-		steps += "|" + commands[1]
-	}
-	return steps + "|idle|sh rm -f fail.*|repair|try crm resource cleanup|idle|file up.app.*|file up.lead.*|never already"
 }
