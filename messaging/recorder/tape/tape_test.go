@@ -229,7 +229,7 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	quiet := map[string]string{
 		"votes":  "CheckExpected CheckVotes DeviceAlive DeviceDecides Hopeless Info KeepsQuorum Result",
 		"lease":  "Margin On Until Valid",
-		"links":  "Alive Choose Down GroupSettled Late MTU Reached Route Settled States Up Uses",
+		"links":  "Alive Choose Down GroupSettled Late MTU Reached Route SafeMTU Settled States Up Uses",
 		"reload": "Catching Open Stamp Wants",
 	}
 	known := map[string]bool{}
