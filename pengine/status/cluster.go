@@ -64,6 +64,7 @@ type Cluster struct {
 	arrivals                []arrival
 	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource
+	departing               []*Node                              // nodes that lack quorum and are shutting down
 	histories               map[string]map[string]*etree.Element // lrm_resource by node name and resource ID
 	digests                 map[digestKey]*Digest
 	restarts                map[*etree.Element]bool // expired history entries, whose parameters count as changed

@@ -27,6 +27,7 @@ func (c *Cluster) unpackStatus() {
 			c.unpackNodeState(e)
 		}
 	}
+	c.fenceDepartingNodesWithoutQuorum()
 	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(c.historyReady); pass++ {
 	}
 	c.unpackRecordedGuests()
@@ -155,7 +156,24 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	c.determineOnline(e, n)
 	c.unpackArrivals(n, e)
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence && document.Get(e, JoinedWithoutQuorumAttr) != "true" {
-		c.FenceNode(n, "cluster does not have quorum", false)
+		if n.Shutdown && c.IsRunByQuorate() {
+			c.departing = append(c.departing, n)
+			return
+		}
+		c.FenceNode(n, noQuorumReason, false)
+	}
+}
+
+const noQuorumReason = "cluster does not have quorum"
+
+// fenceDepartingNodesWithoutQuorum applies no-quorum-policy=fence to the nodes that are shutting down. They are spared if
+// no node is lost, because the last nodes always lose quorum when all stacks stop at once. Pacemaker fences them.
+func (c *Cluster) fenceDepartingNodesWithoutQuorum() {
+	if !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return !n.Remote && !n.Online && n.Unclean }) {
+		return
+	}
+	for _, n := range c.departing {
+		c.FenceNode(n, noQuorumReason, false)
 	}
 }
 
