@@ -52,25 +52,41 @@ func (a *action) keepsRoleUnattended() bool {
 	return !r.Any(status.Managed|status.Failed) && r.PendingAction == "" && r.activeOn(a.node) && r.s.runsUnattended(a.node)
 }
 
-// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource on a
-// disconnected node. A clean disconnection is not an exception, because a node is also disconnected cleanly if it
-// crashes or shuts down during maintenance.
+// mayLoseUnmanaged reports whether the unmanaged resources on n may have ended by the time that a dependent starts, because
+// n is disconnected or is a guest that stops. A clean disconnection is not an exception, because a node is also
+// disconnected cleanly if it crashes or shuts down during maintenance.
+func (s *scheduler) mayLoseUnmanaged(n *node) bool { return s.lacksConnection(n) || s.endsGuest(n) }
+
+// withholdDependentsOfUnattended blocks the starts and promotions that depend on an unmanaged resource that may have ended.
 func (s *scheduler) withholdDependentsOfUnattended() {
 	for _, n := range s.nodes {
-		if len(n.Running) == 0 || !s.lacksConnection(n) {
+		if len(n.Running) == 0 || !s.mayLoseUnmanaged(n) {
 			continue
+		}
+		warning := "resources that depend on a resource on " + n.Name + " are not started or promoted until that node is connected"
+		if s.endsGuest(n) {
+			warning = "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, because it ends with that guest"
 		}
 		needs := s.startRequirements()
 		for _, a := range s.actions {
 			if a.task != taskStart && a.task != taskPromote || !a.is(inGraph) || !a.rsc.isVariant(status.Primitive) {
 				continue
 			}
-			if slices.ContainsFunc(needs.of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) {
-				s.withhold([]*action{a}, "resources that depend on a resource on "+n.Name+
-					" are not started or promoted until that node is connected")
+			if slices.ContainsFunc(needs.of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) || a.joinsUnmanagedOn(n) {
+				s.withhold([]*action{a}, warning)
 			}
 		}
 	}
+}
+
+// joinsUnmanagedOn reports whether the action is a start or promotion on node n that a mandatory colocation allows only
+// beside an unmanaged resource there.
+func (a *action) joinsUnmanagedOn(n *node) bool {
+	isUnmanagedHere := func(p *rsc) bool { return !p.Is(status.Managed) && p.activeOn(n) }
+	return a.node == n && slices.ContainsFunc(a.rsc.thisWithColocations(), func(c *colocation) bool {
+		applies := c.dependentRole < status.RolePromoted || a.task == taskPromote
+		return c.score >= infinity && applies && slices.ContainsFunc(c.primary.primitives(), isUnmanagedHere)
+	})
 }
 
 // pinWithheldResources keeps a healthy resource on its node if an earlier scheduling round has withheld its start on
@@ -114,7 +130,7 @@ func (r *rsc) warningOfWithheldMove() string {
 	return ""
 }
 
-// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on the disconnected node n. It
+// isOnlyProvidedBy reports whether r is an unmanaged primitive that is available only on node n. It
 // returns false if another instance of r will have the needed role on a reachable node.
 func (r *rsc) isOnlyProvidedBy(n *node) bool {
 	if r.Variant != status.Primitive || r.Is(status.Managed) || !r.activeOn(n) {
@@ -125,7 +141,7 @@ func (r *rsc) isOnlyProvidedBy(n *node) bool {
 		role = status.RolePromoted
 	}
 	standsIn := func(k *rsc) bool {
-		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.lacksConnection(k.node()) && k.NextRole >= role && k.canStart()
+		return k.XMLID() == r.XMLID() && k.node() != nil && !r.s.mayLoseUnmanaged(k.node()) && k.NextRole >= role && k.canStart()
 	}
 	return !slices.ContainsFunc(r.top().primitives(), standsIn)
 }

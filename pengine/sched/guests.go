@@ -49,10 +49,17 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
-// stopsGuest reports whether n is a guest node that the plan fences. That also ends the unmanaged resources on n, so they
-// must not satisfy the constraints of their dependents.
-func (s *scheduler) stopsGuest(n *node) bool {
-	return n.IsGuest() && n.RemoteReset && n.Connection.Launcher.Is(status.Managed) && s.c.IsRunByQuorate()
+// endsGuest reports whether n is a guest node whose container stops in the finished graph, or has already stopped. That
+// also ends the unmanaged resources on n, although its history still shows them as active.
+func (s *scheduler) endsGuest(n *node) bool {
+	if !n.IsGuest() {
+		return false
+	}
+	container := s.of[n.Connection.Launcher]
+	if len(container.ActiveOn) == 0 {
+		return len(n.Connection.ActiveOn) == 0
+	}
+	return slices.ContainsFunc(container.interruptions(), func(stop *action) bool { return stop.is(inGraph) })
 }
 
 // guestToReset returns the guest node of a container if that guest has to be fenced, which requires the container's stop.

@@ -51,7 +51,7 @@ func (p primitive) assign(prefer *node, stopIfFail bool) *nodeScore {
 	case !r.Is(status.Managed):
 		r.SetNextRole(r.Role, "unmanaged")
 		var to *nodeScore
-		if n := r.CurrentNode(); n != nil && !s.stopsGuest(n) {
+		if n := r.CurrentNode(); n != nil {
 			to = &nodeScore{node: n, score: n.Base}
 		}
 		r.assignNode(to, true, stopIfFail)

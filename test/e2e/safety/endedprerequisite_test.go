@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// A guest restarts without being fenced, which ends the unmanaged resource base in it. Nothing starts base again, so its
+// dependent must not start either. In the control, base is managed.
+func TestDependentDoesNotStartAfterPlannedRestartOfGuest(t *testing.T) {
+	const (
+		base      = tracedGuest + "primitive base ocf:test:traced op monitor interval=2s\nlocation in base inf: g\n"
+		dependent = "primitive svc ocf:test:traced params needs=up.base op monitor interval=2s\norder o Mandatory: base svc\n"
+		inside    = base + dependent + "location far svc 200: g|file up.svc.vm@node3"
+		outside   = base + dependent + "location far svc 200: node2|file up.svc.node2"
+		unmanage  = "|crm resource maintenance base on|idle"
+		moves     = "|crm resource move vm node1|event start vm node1|sleep 6"
+	)
+	runWalkCases(t, map[string]string{
+		"control":                inside + moves,
+		"the container moves":    inside + unmanage + moves,
+		"the dependent outside":  outside + unmanage + moves,
+		"the container disabled": inside + unmanage + "|crm resource stop vm|event stop vm node3|sleep 6",
+	})
+}
+
+// A guest node is in maintenance, and runs the promoted instance of db. Its host is put in standby, which stops the guest and
+// moves the dependent lead. The dependent must not start without a promoted instance. Each control omits the maintenance.
+func TestDependentDoesNotStartAfterGuestInMaintenanceStops(t *testing.T) {
+	const (
+		home     = "location leadhome lead 100: node3\nlocation leadout lead -inf: g\n"
+		promoted = tracedGuest + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 100: g\n" +
+			"primitive lead ocf:test:traced params needs=top.db\n" + home + "order o Mandatory: dbs:promote lead:start|file top.db.vm@node3"
+		cloned = tracedGuest + tracedDatabase + "clone dbs db\nlocation in dbs rule -inf: #uname ne g\n" +
+			"primitive lead ocf:test:traced params needs=up.db\n" + home + "order o Mandatory: dbs lead|file up.db.vm@node3"
+		maintenance = "|crm node maintenance g|idle"
+		standby     = "|file up.lead.node3|sh echo 1 >slow.stop.lead; echo 1 >slow.start.vm|crm node standby node3|event stop vm node3|sleep 6"
+	)
+	runWalkCases(t, map[string]string{
+		"promoted control": promoted + standby,
+		"promoted":         promoted + maintenance + standby,
+		"clone control":    cloned + standby,
+		"clone":            cloned + maintenance + standby,
+	})
+}
