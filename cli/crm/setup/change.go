@@ -25,7 +25,7 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	if i := f.Index(name); i >= 0 {
 		name = f.Names()[i]
 	}
-	shiftsOthers := f.Index(name) < len(f.Names())-1
+	shiftsOthers, breaksTie := f.Index(name) < len(f.Names())-1, isTieBreakerOfPair(f, name)
 	f.RemoveNode(name)
 	if f.Err() != nil {
 		return nil, f.Err()
@@ -60,6 +60,10 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force",
 			name, strings.Join(r.stopped, ", "))
 	}
+	if running && breaksTie && !force {
+		return nil, fmt.Errorf("%s is the tie-breaker, so %s would lose quorum during the removal: "+
+			"stop the resources first, and then use --force", name, via)
+	}
 	if shiftsOthers {
 		// Force does not skip this check, because every removal of a dead node needs force.
 		if root, err := c.readCIB(ctx, via); err != nil {
@@ -72,6 +76,7 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 		stop = append(stop, c.checkVacatedStep(via, name))
 	}
 	drop, err := c.editConfStep(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
+	drop.what += c.watchdogNotice(ctx, via, f)
 	forget := Step{
 		what:  "remove " + name + " from the CIB",
 		nodes: []string{via},
@@ -163,6 +168,8 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 		return nil, err
 	}
 	if a.Host == "" {
+		f.SetArbiter(a)
+		write.what += c.watchdogNotice(ctx, via, f)
 		return Plan{write}, nil
 	}
 	if err := c.command("systemctl", "cat", "corosync-qnetd")(ctx, a.Host); err != nil {

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package setup
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/cib/options"
+	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/crmd/fencing"
+)
+
+// This file predicts how a change of corosync.conf affects quorum and fencing.
+
+// isTieBreakerOfPair reports whether the cluster has two nodes, and auto_tie_breaker gives quorum to the named one.
+func isTieBreakerOfPair(f *ringconf.File, name string) bool {
+	i := f.Index(name)
+	if i < 0 || len(f.Names()) != 2 || f.Value("quorum.auto_tie_breaker") != "1" {
+		return false
+	}
+	idOf := func(index int) int {
+		id, _ := strconv.Atoi(f.Value(fmt.Sprintf("nodelist.node.%d.nodeid", index))) // An invalid ID counts as 0.
+		return id
+	}
+	own, other := idOf(i), idOf(1-i)
+	switch choice := strings.Fields(f.Value("quorum.auto_tie_breaker_node")); {
+	case len(choice) == 0, choice[0] == "lowest":
+		return own <= other
+	case choice[0] == "highest":
+		return own >= other
+	default:
+		return choice[0] == strconv.Itoa(own)
+	}
+}
+
+// watchdogNotice returns a remark for the description of a step that writes the given corosync.conf, if that file rules
+// out the watchdog fencing that the cluster uses. Otherwise it returns "".
+func (c Cluster) watchdogNotice(ctx context.Context, via string, f *ringconf.File) string {
+	if f.Value("quorum.two_node") != "1" {
+		return ""
+	}
+	// If the CIB cannot be read, the remark is given in any case.
+	if root, err := c.readCIB(ctx, via); err == nil && fencing.WatchdogWait(options.Read(root, c.Now)) == 0 {
+		return ""
+	}
+	return " (WARNING: this sets two_node, so watchdog fencing stops working; add a quorum device or a fence device)"
+}
