@@ -92,6 +92,7 @@ func (c *Core) onDCState(state wire.DCState) {
 	c.dcState = state
 	if state.Idle {
 		c.view.ForgetMigrationOrders()
+		c.node.DCIdle()
 	}
 	c.noteMissedJoins()
 	c.noteImmovableResources()

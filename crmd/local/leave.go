@@ -88,7 +88,7 @@ func (l *Node) retractIfDetaching() {
 	l.SyncRecords()
 }
 
-// continueDeparture leaves the process group unless the node is waiting for its self-fencing records to be retracted.
+// continueDeparture leaves the process group unless the node is waiting for a self-fencing record to be retracted.
 func (l *Node) continueDeparture() {
 	d := l.departure
 	if d == nil {
@@ -101,7 +101,7 @@ func (l *Node) continueDeparture() {
 	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && l.mayMissArrival()
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
-	if (needsWatchdog || needsSBD) && l.hasQuorum() && l.Now.Mono < d.until {
+	if (needsWatchdog || needsSBD || l.awaitsPeerRetraction()) && l.hasQuorum() && l.Now.Mono < d.until {
 		return
 	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()

@@ -39,6 +39,8 @@ type Node struct {
 	mailbox  sbdState
 	records  selfFencing
 
+	unmanaged unmanagedState
+
 	cibCheck       cibCheck
 	showOutdatedAt time.Duration // when the node may next update its attribute for an outdated CIB
 
@@ -145,6 +147,7 @@ func (l *Node) Configured() {
 	l.scheduleDeviceChecks()
 	l.configureSBD()
 	l.noteMigratableResources()
+	l.noteUnmanagedSettings()
 	l.restoreNodeEntries()
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)

@@ -71,26 +71,33 @@ func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) 
 // because their Pacemaker daemons are stopped. Together with the absent nodes, they could have quorum later.
 //
 // The result is false for a node that is leaving with active resources. Otherwise the last node would be reset whenever
-// those daemons are stopped on one node after another in maintenance mode. It is also false with two_node, where any
-// node can have quorum; see [Node.mayHaveSBDRival].
+// those daemons are stopped on one node after another in maintenance mode; [Node.mayLeaveUnseen] covers that case.
+// It is also false with two_node, where any node can have quorum; see [Node.mayHaveSBDRival].
 func (l *Node) mayHaveVotingRival(isInformed func(*peer.Node) bool) bool {
-	q := &l.Quorum
-	var informed uint32 // the votes that the other partition cannot get
-	hasUninformedMember := false
-	for _, n := range q.Nodes {
+	informed, hasUninformedMember := l.votesOfControllers(l.Cfg.Self, isInformed)
+	return hasUninformedMember && !slices.Contains(l.Quorum.Flags, "2Node") && !l.isDetaching() && l.mayHaveQuorumWithout(informed)
+}
+
+// votesOfControllers adds up the votes of one node and of the ring members that have a controller and meet a condition.
+// It also reports whether the ring has other members.
+func (l *Node) votesOfControllers(own messaging.NodeID, counts func(*peer.Node) bool) (votes uint32, hasOthers bool) {
+	for _, n := range l.Quorum.Nodes {
 		switch p := l.Peers.Find(n.ID); {
 		case !n.Member:
-		case n.ID == l.Cfg.Self, p != nil && p.Online() && isInformed(p):
-			informed += n.Votes
+		case n.ID == own, p != nil && p.Online() && counts(p):
+			votes += n.Votes
 		default:
-			hasUninformedMember = true
+			hasOthers = true
 		}
 	}
-	if !hasUninformedMember || slices.Contains(q.Flags, "2Node") || l.isDetaching() {
-		return false
-	}
-	mayWinTie := slices.Contains(q.Flags, "AutoTieBreaker") && q.ExpectedVotes >= 2*informed
-	return mayWinTie || q.ExpectedVotes >= q.Quorum+informed
+	return votes, hasOthers
+}
+
+// mayHaveQuorumWithout reports whether a partition could have quorum although it lacks the given number of votes.
+func (l *Node) mayHaveQuorumWithout(votes uint32) bool {
+	q := &l.Quorum
+	mayWinTie := slices.Contains(q.Flags, "AutoTieBreaker") && q.ExpectedVotes >= 2*votes
+	return mayWinTie || q.ExpectedVotes >= q.Quorum+votes
 }
 
 // mayHaveDeviceRival reports whether the quorum device could give quorum to another partition that has missed this

@@ -148,6 +148,8 @@ func (l *Node) wantedWatchdogRecord() string {
 	switch {
 	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted
+	case l.isArmed() && !w.isBeingFenced() && l.mayLeaveUnseen(l.Cfg.Self):
+		return recordRetracted
 	case l.isArmed():
 		return resetTime(w.armed, leaseLength(l.Timeouts)).String()
 	}
@@ -197,7 +199,8 @@ func (l *Node) watchdogTick() {
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
-	runs := l.needsWatchdog()
+	l.noteUnmanaged()
+	runs := l.needsWatchdog() || l.mayMissManualStart()
 	unproven := !l.hasValidLease() && (runs || !w.countsDown() || l.isConnected() && l.Quorum.Quorate)
 	switch {
 	case w.isBeingFenced(): // Do not feed. The reason was logged when the fencing order arrived.

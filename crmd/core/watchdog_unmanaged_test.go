@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// The stacks stop one after another, and node3 is the last. It leaves r0 running and disarms its watchdog. The other
+// nodes must not take that watchdog for a fencing when they start again. The simulation fails the test if r0 runs twice.
+func TestLastNodeToStopIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
+	for name, setManaged := range map[string]func(c *cluster, managed bool){
+		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
+		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := armedCluster(t, watchdogConfig())
+			c.pinToNode3()
+			setManaged(c, false)
+			c.runFor(5 * time.Second)
+			for _, n := range c.nodes {
+				n.shutDown()
+				c.waitFor("the exit", time.Minute, n.hasLeft)
+				if n.i == 1 { // The next cold start uses the configuration that node2 had when it left.
+					c.config = string(document.Format(document.Child(n.root, "configuration")))
+				}
+				c.runFor(time.Second)
+			}
+			c.crash(0)
+			c.crash(1)
+			c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
+			c.runFor(time.Minute)
+			c.boot(0)
+			c.boot(1)
+			c.runFor(time.Minute)
+			setManaged(c, true)
+			if c.runFor(2 * time.Minute); c.runningOn("r0") != "node3" || c.resets > 0 {
+				c.fatalf("r0 runs on %q, and %d nodes were reset", c.runningOn("r0"), c.resets)
+			}
+		})
+	}
+}
+
+// The idle node3 loses quorum only because the other nodes were stopped in maintenance mode.
+func TestIdleNodeSurvivesShutdownOfOthersDuringMaintenance(t *testing.T) {
+	c := clusterWithResourcesOnNode1(t, watchdogConfig())
+	c.nodes[0].changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+	c.stopAndPowerOff(0)
+	c.stopAndPowerOff(1)
+	if c.runFor(time.Minute); c.resets > 0 {
+		c.fatalf("%d nodes were reset", c.resets)
+	}
+}
+
+func TestIdleNodeSurvivesIsolationAfterMaintenance(t *testing.T) {
+	c := clusterWithResourcesOnNode1(t, watchdogConfig())
+	for _, on := range []string{"true", "false"} {
+		c.nodes[0].changeOption("maintenance-mode", on)
+		c.runFor(5 * time.Second)
+	}
+	c.breakRingAroundNode3()
+	if c.runFor(time.Minute); c.resets > 0 {
+		c.fatalf("%d nodes were reset", c.resets)
+	}
+}
