@@ -65,7 +65,7 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 		}
 		warning := "resources that depend on a resource on " + n.Name + " are not started or promoted until that node is connected"
 		if s.endsGuest(n) {
-			warning = "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, because it ends with that guest"
+			warning = endingGuestWarning(n)
 		}
 		needs := s.startRequirements()
 		for _, a := range s.actions {
@@ -74,6 +74,29 @@ func (s *scheduler) withholdDependentsOfUnattended() {
 			}
 			if slices.ContainsFunc(needs.of(a.rsc), func(p *rsc) bool { return p.isOnlyProvidedBy(n) }) || a.joinsUnmanagedOn(n) {
 				s.withhold([]*action{a}, warning)
+			}
+		}
+	}
+}
+
+func endingGuestWarning(n *node) string {
+	return "resources that depend on an unmanaged resource on " + n.Name + " are not started or promoted, because it ends with that guest"
+}
+
+// avoidEndingGuests bans a resource from a guest if an earlier scheduling round has withheld its start there because the
+// guest ends. The resource can then start at once beside another instance of the clone that it needs.
+func (s *scheduler) avoidEndingGuests() {
+	for _, n := range s.nodes {
+		if len(s.withheld) == 0 || !n.IsGuest() {
+			continue
+		}
+		warning := endingGuestWarning(n)
+		for _, top := range s.rscs {
+			for _, r := range top.primitives() {
+				if top.Variant < status.Clone && s.withheld[placedKey{r.key(taskStart), n.Name}] == warning {
+					s.warnOfBlock(warning)
+					r.adjustScore(n, -infinity, s.cause(CauseHistory, warning, nil))
+				}
 			}
 		}
 	}

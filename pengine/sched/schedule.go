@@ -102,6 +102,7 @@ func runStages(
 		s.applyNodeCriteria,
 		s.freezePlacement,
 		s.pinWithheldResources,
+		s.avoidEndingGuests,
 		s.internalConstraints,
 		s.banFutureContainers,
 		s.checkHistory,

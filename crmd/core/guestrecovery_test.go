@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// The service r1 runs in a guest, beside an instance of an unmanaged clone. The guest fails and is slow to boot. The
+// other nodes have healthy instances, so r1 can recover there at once.
+func TestServiceRecoversBesideAnotherUnmanagedInstanceWhileItsGuestBoots(t *testing.T) {
+	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("").bootAndSettle()
+	c.runFor(time.Minute)
+	c.modify("resources", `<clone id="base"><primitive id="`+cloned+`" class="ocf" provider="pacemaker" type="Dummy"/></clone>`)
+	c.modify("constraints", `<rsc_colocation id="beside" rsc="r1" with-rsc="base" score="INFINITY"/>`)
+	c.runFor(time.Minute)
+	c.modify("resources", `<clone id="base"><meta_attributes id="base-meta">
+<nvpair id="base-managed" name="is-managed" value="false"/></meta_attributes></clone>`)
+	c.runFor(10 * time.Second)
+	c.slow["vm start"] = 15 * time.Second
+	c.crashResource("vm")
+	c.crashRemote(c.remote("inner"))
+	var down time.Duration
+	for range 60 {
+		if c.runFor(time.Second); c.runningOn("r1") == "" {
+			down += time.Second
+		}
+	}
+	if down > 5*time.Second {
+		c.fatalf("r1 was down for %v", down)
+	}
+}
