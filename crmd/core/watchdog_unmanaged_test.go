@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/quorate/quorate/cib/document"
 )
 
 // The stacks stop one after another, and node3 is the last. It leaves r0 running and disarms its watchdog. The other
@@ -26,8 +24,8 @@ func TestLastNodeToStopIsNotFencedByItsDisarmedWatchdog(t *testing.T) {
 			for _, n := range c.nodes {
 				n.shutDown()
 				c.waitFor("the exit", time.Minute, n.hasLeft)
-				if n.i == 1 { // The next cold start uses the configuration that node2 had when it left.
-					c.config = string(document.Format(document.Child(n.root, "configuration")))
+				if n.i == 1 {
+					c.keepConfigurationOf(n)
 				}
 				c.runFor(time.Second)
 			}

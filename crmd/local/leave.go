@@ -50,6 +50,9 @@ func (l *Node) leaveWith(why string, err error) {
 	l.recordUnprobed()
 	l.departure = &departure{why: why, err: err, began: l.Now.Mono, until: l.Now.Mono + retractionTimeout}
 	l.retractIfDetaching()
+	if l.awaitsPeerRetraction() {
+		l.SyncRecords()
+	}
 	l.continueDeparture()
 }
 
@@ -98,7 +101,7 @@ func (l *Node) continueDeparture() {
 		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
 	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
-	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && l.mayMissArrival()
+	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && (l.mayMissArrival() || l.mayMissManualStart())
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
 	if (needsWatchdog || needsSBD || l.awaitsPeerRetraction()) && l.hasQuorum() && l.Now.Mono < d.until {

@@ -71,7 +71,7 @@ func (w *retractionWitness) noteAnswer(from messaging.MemberID, a *wire.Answer) 
 // because their Pacemaker daemons are stopped. Together with the absent nodes, they could have quorum later.
 //
 // The result is false for a node that is leaving with active resources. Otherwise the last node would be reset whenever
-// those daemons are stopped on one node after another in maintenance mode; [Node.mayLeaveUnseen] covers that case.
+// those daemons are stopped on one node after another in maintenance mode; [Node.retractsOnDeparture] covers that case.
 // It is also false with two_node, where any node can have quorum; see [Node.mayHaveSBDRival].
 func (l *Node) mayHaveVotingRival(isInformed func(*peer.Node) bool) bool {
 	informed, hasUninformedMember := l.votesOfControllers(l.Cfg.Self, isInformed)

@@ -129,7 +129,7 @@ func (l *Node) writeRecord(key recordKey, value string) {
 	l.records.writes[key] = w
 	l.emitWrite(step.Write{
 		Req:     cib.Request{Op: cib.OpModify, Section: "nodes", Data: update},
-		Durable: key.uuid == l.uuid && value == recordRetracted,
+		Durable: (key.uuid == l.uuid || l.departure != nil) && value == recordRetracted,
 	}, func(v cib.Version, err error) {
 		w.ended, w.endedAt, w.ok = true, l.Now.Mono, err == nil
 		w.witness.version = cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}
@@ -197,7 +197,7 @@ func (l *Node) isEnabled(m method) bool {
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
 	switch version := l.Speakers.NewestOf(n.Member); {
-	case l.hasLeftResourcesBehind(n):
+	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
 		// It is safe to set the self-fencing record of an absent node that runs nothing, because

@@ -7,12 +7,10 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
-	"github.com/quorate/quorate/messaging"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // This file keeps watchdog fencing safe while resources are unmanaged or in maintenance. Such resources break two
@@ -25,14 +23,14 @@ type unmanagedState struct {
 	recent     bool // resources have been unmanaged since the DC was last idle
 }
 
-// noteUnmanagedSettings looks for settings that can make a resource unmanaged. It ignores their rules, because a date
-// rule can take effect at any time.
+// noteUnmanagedSettings looks for settings that can make a resource unmanaged. It ignores the rules of
+// resources and nodes, because nothing tells this node when such a rule takes effect.
 func (l *Node) noteUnmanagedSettings() {
-	l.unmanaged.configured = false
+	l.unmanaged.configured = l.Options.Bool("maintenance-mode")
 	for pair := range document.All(document.Resolved(l.Root, document.Child(l.Root, "configuration")), "nvpair") {
 		on, valid := value.Bool(document.Get(pair, "value"))
 		switch document.Get(pair, "name") {
-		case "maintenance", "maintenance-mode":
+		case "maintenance":
 			l.unmanaged.configured = l.unmanaged.configured || valid && on
 		case "is-managed":
 			l.unmanaged.configured = l.unmanaged.configured || valid && !on
@@ -58,44 +56,42 @@ func (l *Node) DCIdle() {
 }
 
 // mayMissManualStart reports whether this node may run a service that was started by hand, while other nodes rely on its
-// watchdog. Nodes that have left cleanly do not count, so that a cluster can be stopped one node at a time.
+// watchdog. Nodes that have left cleanly do not count, so that a cluster can be stopped one node at a time. They have
+// retracted this node's record; see [Node.retractsOnDeparture].
 func (l *Node) mayMissManualStart() bool {
+	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
+		return false
+	}
 	mayFence := func(n *peer.Node) bool { return !l.hasDetached(n) && (n.Configured || l.hasJoined(n)) }
-	return l.unmanaged.recent && (!l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence))
+	return !l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence)
 }
 
-// mayLeaveUnseen reports whether a node runs unmanaged resources while so many other controllers are stopping or stopped
-// that they could later have quorum on their own. If it then left too, they would not learn that it has disarmed its
-// watchdog. The node therefore retracts its record in advance, and the departing controllers wait for that.
-func (l *Node) mayLeaveUnseen(id messaging.NodeID) bool {
-	stays := func(p *peer.Node) bool { return l.Seen.Attr(p.UUID(), "shutdown") == "" }
-	votes, othersLeave := l.votesOfControllers(id, stays)
-	n := l.Peers.Find(id)
-	return n != nil && othersLeave && l.mayHaveQuorumWithout(votes) && l.mayHaveUnmanaged() && l.runsUnmanaged(n)
+// retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That
+// is necessary if the nodes that have left could later have quorum on their own. They would not learn that n has stopped
+// its stack, and disarmed its watchdog, while it ran an unmanaged resource.
+//
+// The record of an older release is left alone, because the remaining controllers would restore it.
+func (l *Node) retractsOnDeparture(n *peer.Node) bool {
+	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
+	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) {
+		return false
+	}
+	votes, _ := l.votesOfControllers(n.ID, stays)
+	return l.mayHaveQuorumWithout(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
 }
 
-// awaitsPeerRetraction reports whether another node has yet to retract its watchdog record; see [Node.mayLeaveUnseen].
+// awaitsPeerRetraction reports whether a record that this controller must retract before it exits is still set.
 func (l *Node) awaitsPeerRetraction() bool {
 	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
-		return n.ID != l.Cfg.Self && n.Online() && isSet(l.storedRecord(byWatchdog, n.UUID())) && l.mayLeaveUnseen(n.ID)
+		return isSet(l.storedRecord(byWatchdog, n.UUID())) && l.retractsOnDeparture(n)
 	})
 }
 
-// runsUnmanaged reports whether the CIB shows an unmanaged resource, other than a fence device, as active on a node.
-func (l *Node) runsUnmanaged(n *peer.Node) bool {
-	var held []wire.HeldResource
-	for r := range document.All(l.NodeState(n.UUID()), "lrm_resource") {
-		if agent := history.AgentOf(r); history.MayRun(r) && agent.Class != "stonith" {
-			held = append(held, wire.HeldResource{ID: document.ID(r), Agent: agent})
-		}
-	}
-	if len(held) == 0 {
-		return false
-	}
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-	if err != nil {
-		return false
-	}
-	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
-	return slices.ContainsFunc(held, func(r wire.HeldResource) bool { return unmanaged[r.ID] })
+// mayBeRetractedByPeers reports whether departing controllers may have retracted this node's watchdog record. The node must
+// not set it again while they can still store that change.
+func (l *Node) mayBeRetractedByPeers() bool {
+	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
+	return othersLeave && l.mayHaveQuorumWithout(votes) && l.mayHaveUnmanaged()
 }
+
+func (l *Node) requestsShutdown(uuid string) bool { return l.Seen.Attr(uuid, "shutdown") != "" }

@@ -148,9 +148,7 @@ func (l *Node) wantedWatchdogRecord() string {
 	switch {
 	case timeout == 0 || w.hasFailed() || changesTimeout || l.isDetaching():
 		return recordRetracted
-	case l.isArmed() && !w.isBeingFenced() && l.mayLeaveUnseen(l.Cfg.Self):
-		return recordRetracted
-	case l.isArmed():
+	case l.isArmed() && !l.mayBeRetractedByPeers():
 		return resetTime(w.armed, leaseLength(l.Timeouts)).String()
 	}
 	return recordUnchanged

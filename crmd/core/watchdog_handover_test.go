@@ -1,0 +1,176 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+func (c *cluster) enterMaintenance() {
+	c.nodes[0].changeOption("maintenance-mode", "true")
+	c.runFor(5 * time.Second)
+}
+
+// refreshAndEndMaintenance lets the cluster manage r0 again. The simulation fails the test if r0 then runs twice.
+func (c *cluster) refreshAndEndMaintenance() {
+	c.startRefresh("r0")
+	c.runFor(10 * time.Second)
+	c.nodes[0].changeOption("maintenance-mode", "false")
+	c.runFor(2 * time.Minute)
+}
+
+// keepConfigurationOf makes the next cold start use the configuration that a node has now.
+func (c *cluster) keepConfigurationOf(n *simNode) {
+	c.config = string(document.Format(document.Child(n.root, "configuration")))
+}
+
+func powerSwitchAndWatchdog() map[string]string {
+	return map[string]string{"control with a power switch": fencedConfig(), "watchdog": watchdogConfig()}
+}
+
+// The Pacemaker daemons of node1 and node2 are stopped in maintenance mode. An administrator moves r0 to node3,
+// refreshes it, and stops node3's stack. The other nodes then start again without node3.
+func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
+	for name, tt := range map[string]struct {
+		config     string
+		movesFirst bool
+	}{
+		"control with a power switch":   {config: fencedConfig()},
+		"control with an earlier move":  {config: watchdogConfig(), movesFirst: true},
+		"move after the others stopped": {config: watchdogConfig()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithResourcesOnNode1(t, tt.config)
+			move := func() {
+				c.moveByHand("r0", c.nodes[0], c.nodes[2])
+				c.startRefresh("r0")
+				c.runFor(30 * time.Second)
+			}
+			stop := func(n *simNode) {
+				n.shutDown()
+				c.waitFor("the exit", time.Minute, n.hasLeft)
+				c.runFor(5 * time.Second)
+			}
+			if c.enterMaintenance(); tt.movesFirst {
+				move()
+			}
+			stop(c.nodes[0])
+			stop(c.nodes[1])
+			if c.keepConfigurationOf(c.nodes[1]); !tt.movesFirst {
+				move()
+			}
+			stop(c.nodes[2])
+			c.crash(0)
+			c.crash(1)
+			c.nodes[2].noBus, c.part = true, map[int]int{2: 9}
+			c.runFor(time.Minute)
+			c.boot(0)
+			c.boot(1)
+			c.runFor(time.Minute)
+			c.refreshAndEndMaintenance()
+		})
+	}
+}
+
+// An administrator moves r0 to node3 in maintenance mode and reboots the other nodes, which then cannot reach node3.
+func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
+	for name, config := range powerSwitchAndWatchdog() {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithResourcesOnNode1(t, config)
+			c.enterMaintenance()
+			c.moveByHand("r0", c.nodes[0], c.nodes[2])
+			c.stopAndPowerOff(0)
+			c.stopAndPowerOff(1)
+			c.keepConfigurationOf(c.nodes[1])
+			c.part = map[int]int{2: 9}
+			c.boot(0)
+			c.boot(1)
+			c.runFor(2 * time.Minute)
+			c.refreshAndEndMaintenance()
+		})
+	}
+}
+
+// Node3 runs a service that was started by hand. It is cut off, and its stack stops before the watchdog expires.
+func TestIsolatedNodeKeepsItsWatchdogArmedAfterAManualMove(t *testing.T) {
+	for name, refreshes := range map[string]bool{"control in which node3 knows the service": true, "unknown service": false} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithResourcesOnNode1(t, watchdogConfig())
+			c.enterMaintenance()
+			if c.moveByHand("r0", c.nodes[0], c.nodes[2]); refreshes {
+				c.startRefresh("r0")
+			}
+			c.runFor(time.Minute)
+			c.breakRingAroundNode3()
+			c.runFor(2 * time.Second)
+			c.nodes[2].shutDown()
+			c.runFor(time.Minute)
+			c.refreshAndEndMaintenance()
+		})
+	}
+}
+
+// All nodes are stopped cleanly. Node2 and node3 start again, and node2 is stopped once more.
+func TestIdleNodeSurvivesShutdownOfItsPeerAfterAColdStart(t *testing.T) {
+	for name, startsNode1 := range map[string]bool{"control in which node1 starts too": true, "node1 stays off": false} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithResourcesOnNode1(t, watchdogConfig())
+			c.enterMaintenance()
+			for i := range c.nodes {
+				c.stopAndPowerOff(i)
+			}
+			c.keepConfigurationOf(c.nodes[1])
+			c.boot(1)
+			if c.boot(2); startsNode1 {
+				c.boot(0)
+			}
+			if c.runFor(3 * time.Minute); startsNode1 {
+				c.stopAndPowerOff(0)
+			}
+			c.stopAndPowerOff(1)
+			if c.runFor(time.Minute); c.resets > 0 {
+				c.fatalf("%d nodes were reset", c.resets)
+			}
+		})
+	}
+}
+
+// The only maintenance setting has a date rule that expired long ago, so no resource is unmanaged.
+func TestIdleNodeSurvivesIsolationAfterAMaintenanceWindow(t *testing.T) {
+	c := clusterWithResourcesOnNode1(t, watchdogConfig())
+	c.modify("crm_config", `<cluster_property_set id="window" score="10">
+<rule id="past"><date_expression id="end" operation="lt" end="2001-01-01"/></rule>
+<nvpair id="window-mode" name="maintenance-mode" value="true"/></cluster_property_set>`)
+	c.runFor(time.Minute)
+	c.breakRingAroundNode3()
+	if c.runFor(time.Minute); c.resets > 0 {
+		c.fatalf("%d nodes were reset", c.resets)
+	}
+}
+
+// All stacks stop at once, and a stop fails on node3. The resources of the other nodes have to wait for that stop.
+func TestClusterShutdownCompletesAfterAFailedStopBesideAnUnmanagedResource(t *testing.T) {
+	for name, managed := range map[string]string{"control": "true", "unmanaged resource": "false"} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, 3, watchdogConfig()).withSlowStops(3, 20*time.Second).bootAndSettle()
+			c.pinToNode3()
+			c.modify("constraints", `<rsc_location id="l1" rsc="vm1" node="node1" score="INFINITY"/>
+<rsc_location id="l2" rsc="vm2" node="node2" score="INFINITY"/>
+<rsc_order id="o1" first="vm1" then="vm0"/><rsc_order id="o2" first="vm2" then="vm0"/>`)
+			c.runFor(4 * time.Minute)
+			c.setMeta("r0", "is-managed", managed)
+			c.runFor(5 * time.Second)
+			c.failures["vm0 stop node3"] = 1
+			for _, n := range c.nodes {
+				n.shutDown()
+			}
+			if c.runFor(10 * time.Minute); !c.nodes[0].hasLeft() || !c.nodes[1].hasLeft() {
+				c.fatalf("node1 and node2 have not completed their shutdown")
+			}
+		})
+	}
+}
