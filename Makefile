@@ -93,7 +93,11 @@ NODE_SAFETY_TESTS = \
 	TestInitScriptIsNotStoppedTwiceAtOnce TestLateUnitStopsAtPoweroff \
 	TestStopWaitsForIndirectlyStartedWorker TestInitScriptWithFixedPauseStopsInTime \
 	TestDaemonRunsItsStopCommandAfterShortReload TestFailedStopOfInitScriptIsNoticed TestUnitRunsOnceIfItsFinalTeardownFails \
-	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing
+	TestSlowClientUnitCausesNoFencing TestPartOfInitScriptRunsOnceAtPoweroff TestDeadDaemonCausesNoFencing \
+	TestScriptWithBackgroundHelperRunsOnceIfItsStopFails TestPartOfCrashedUnitRunsOnceAfterProbe TestStartWaitsForPartsOfUnit \
+	TestDeathOfOnlyDaemonIsNoticed TestStopWaitsForWorkersOfTarget TestLateUnitCausesNoFencingOfMountAtPoweroff \
+	TestLateUnitKeepsOtherUnitsInOrderAtPoweroff TestPoweroffKeepsOrderAfterDaemonFailedAtStart \
+	TestStackStopDoesNotBlockQueuedStart TestReexecDoesNotFailServiceClass TestCrashLoopIsNoticed
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

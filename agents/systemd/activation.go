@@ -65,6 +65,7 @@ func (s *activationStore) observe(name string, u unit, stopping bool) activation
 	}
 	a := old.updated(u)
 	a.StopRequested = a.StopRequested || stopping
+	a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess // If it survives the stop, the stop fails anyway.
 	s.records[name] = a
 	if a != old && (a.HasStopCommand || old.HasStopCommand) && s.dir != "" {
 		s.save(name, a)

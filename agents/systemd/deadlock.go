@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -44,11 +43,15 @@ func (j stopJob) isOwn() bool { return j.role != unrelated && j.role != otherRes
 type jobGraph map[string]stopJob
 
 var (
-	// resourceManagerUnits are the units that must stop for the stop of the resource manager to complete.
-	resourceManagerUnits = append(strings.Fields(managerUnits),
-		"quorate-cibd.service", "quorate-crmd.service", "quorate-lrmd.service", "quorate-pengined.service", "quorate-transitiond.service")
+	// controllerUnits are the daemons that stop a node's resources before they exit.
+	controllerUnits = []string{"quorate-crmd.service", "pacemaker_remote.service"}
+	// managerUnits are the units whose stop jobs show that the cluster is shutting down on this node.
+	managerUnits = append([]string{"pacemaker.service"}, controllerUnits...)
 	// clusterUnits are the units that cannot finish stopping until the resources have stopped.
-	clusterUnits = append([]string{"corosync.service", "quorate-messagingd.service", "quorate-stop.service"}, resourceManagerUnits...)
+	clusterUnits = append([]string{
+		"corosync.service", "quorate-messagingd.service", "quorate-stop.service",
+		"quorate-cibd.service", "quorate-lrmd.service", "quorate-pengined.service", "quorate-transitiond.service",
+	}, managerUnits...)
 )
 
 func isClusterUnit(name string) bool { return slices.Contains(clusterUnits, name) }
@@ -207,7 +210,7 @@ func (c *connection) shutdownJobStates(ctx context.Context) (map[string]string, 
 			states[job.Unit] = job.Status
 		}
 	}
-	if !slices.ContainsFunc(strings.Fields(managerUnits), func(name string) bool { return states[name] != "" }) {
+	if !slices.ContainsFunc(managerUnits, func(name string) bool { return states[name] != "" }) {
 		clear(states)
 	}
 	return states, err

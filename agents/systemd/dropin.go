@@ -13,22 +13,16 @@ import (
 	"strings"
 )
 
-const (
-	dropInName = "50-pacemaker.conf"
-	// managerUnits are the cluster's own systemd units. The drop-in of a resource's unit
-	// names them in Before=.
-	managerUnits = "pacemaker.service pacemaker_remote.service"
-)
+const dropInName = "50-pacemaker.conf"
 
 // dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting
-// a service on its own, and from stopping the unit at shutdown before the cluster has
-// stopped it.
+// a service on its own, and marks the unit as a resource. It orders nothing; see hold.go.
 func dropInText(name string) string {
 	title, service := strings.CutSuffix(name, ".service")
 	if strings.HasSuffix(title, "\\") {
 		title = name // a trailing backslash would continue the line
 	}
-	text := "[Unit]\nDescription=Cluster Controlled " + title + "\nBefore=" + managerUnits + "\n"
+	text := "[Unit]\nDescription=Cluster Controlled " + title + "\n"
 	if service {
 		text += "\n[Service]\nRestart=no\n"
 	}

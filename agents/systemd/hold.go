@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
@@ -17,10 +16,13 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// When the machine shuts down, systemd stops all units at once unless they are ordered. The drop-in orders only a
-// unit that this class has started. All other units of a resource get a "hold unit": a transient service that does
-// nothing, and is ordered after them and before the cluster. Unlike a drop-in, it changes none of their settings,
-// needs no daemon reload, and has no effect if only the cluster stops.
+// When the machine shuts down, systemd stops all units at once unless they are ordered. Each resource therefore gets a
+// "hold unit": a transient service that does nothing, and is ordered after the resource's units and before the
+// controller. It changes none of their settings, needs no daemon reload, and has no effect if only the cluster stops.
+//
+// The resource's units are not ordered before the controller directly, because a restart of the controller would then
+// wait for their jobs. Nor does the order name pacemaker.service. That unit can be inactive while the controller runs, and
+// it precedes multi-user.target, so a unit that follows that target would form a cycle.
 
 const (
 	holdPrefix = "cluster-hold-"
@@ -44,9 +46,8 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		c.activations.forget(name)
 		return
 	}
-	c.resources.Store(name, true)
-	if req.Interval == 0 {
-		c.changeHold(ctx, name, c.mgr.hold)
+	if isHeld, _ := c.resources.Load(name); req.Interval == 0 || isHeld != true {
+		c.resources.Store(name, c.changeHold(ctx, name, c.mgr.hold))
 	}
 }
 
@@ -77,7 +78,7 @@ func (b *bus) hold(ctx context.Context, name string) error {
 		sd.PropRemainAfterExit(true),
 		sd.PropExecStart([]string{"/bin/true"}, true),
 		sd.PropAfter(units...),
-		sd.PropBefore(strings.Fields(managerUnits)...),
+		sd.PropBefore(controllerUnits...),
 	}, nil)
 	if isSystemdError(err, "UnitExists") {
 		return nil
@@ -85,22 +86,20 @@ func (b *bus) hold(ctx context.Context, name string) error {
 	return err
 }
 
-// unitsToHold returns an active unit and its parts, except for those that are already ordered relative to the cluster.
+// unitsToHold returns an active unit and its parts, except for those that start after the controller.
 func (c *connection) unitsToHold(ctx context.Context, name string) ([]string, error) {
 	p, err := c.GetUnitPropertiesContext(ctx, name)
 	if state, _ := p["ActiveState"].(string); err != nil || !isActive(unit{active: state}) {
 		return nil, err
 	}
 	units, err := c.allParts(ctx, p)
-	if before, _ := p["Before"].([]string); !slices.Contains(before, "pacemaker.service") {
-		id, _ := p["Id"].(string)
-		units = append(units, id)
-	}
-	if err != nil || len(units) == 0 {
+	if err != nil {
 		return nil, err
 	}
-	// Holding a unit that starts after the cluster would create a cycle, so the shutdown would hang or lose a job.
-	later, err := walk(resourceManagerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
+	id, _ := p["Id"].(string)
+	units = append(units, id)
+	// Holding a unit that starts after the controller would create a cycle, so the shutdown would hang or lose a job.
+	later, err := walk(controllerUnits, func(name string) ([]string, error) { return c.before(ctx, name) })
 	return slices.DeleteFunc(units, func(name string) bool { return slices.Contains(later, name) }), err
 }
 

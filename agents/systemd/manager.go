@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -20,12 +21,15 @@ type unit struct {
 	sub         string
 	description string
 	dropIns     []string
-	triggers    []string // the socket, timer, path and automount units that can start this unit
+	triggers    []string // the sockets, timers, services and similar units that can start this unit
 	stale       bool     // the unit's files have changed since systemd loaded them
 	hasJob      bool     // a job is queued or running
 	abandoned   bool     // the unit is not active, but processes that systemd should have ended still run
 	service     service  // set only for a service that is active or has failed
+	// These two fields are set only for an active umbrella unit; see [judgeParts].
+	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
+	leftoverPart string // name of a part that still runs although the unit has ended by itself
 	killMode     string
 	survivors    []uint32 // the PIDs of all remaining processes
 	stoppingPart string   // name of a part or worker that is still stopping
@@ -103,7 +107,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	u.sub, _ = p["SubState"].(string)
 	u.description, _ = p["Description"].(string)
 	u.dropIns, _ = p["DropInPaths"].([]string)
-	u.triggers, _ = p["TriggeredBy"].([]string)
+	wantedBy := slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
+	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
 	u.hasJob = isJob(p["Job"])
 	if id, ok := p["Id"].(string); ok {
@@ -114,6 +119,9 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	}
 	if err := conn.readService(ctx, name, p, &u); err != nil {
 		return unit{}, fmt.Errorf("systemd: cannot read the result of %s: %w", name, conn.wrapIfReplyLost(err))
+	}
+	if err := conn.readParts(ctx, name, p, &b.resources, &u); err != nil {
+		return unit{}, fmt.Errorf("systemd: cannot read the parts of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	if u.active == "inactive" || u.active == "failed" {
 		if err := conn.readDependents(ctx, p, &b.resources, &u); err != nil {

@@ -19,11 +19,19 @@ import (
 // which name it in BindsTo=, Requires= or Requisite=. Such a dependent is a "worker" if it uses BindsTo=, or if the
 // unit also starts it. Any other dependent is only a client, such as a metrics exporter, and cannot fail the stop.
 
+// namesIn returns the unit names that the given properties list.
+func namesIn(properties map[string]any, keys ...string) []string {
+	var names []string
+	for _, key := range keys {
+		list, _ := properties[key].([]string)
+		names = append(names, list...)
+	}
+	return names
+}
+
 // partsOf returns the names of a unit's direct parts, given the unit's properties.
 func partsOf(properties map[string]any) []string {
-	parts, _ := properties["ConsistsOf"].([]string)
-	others, _ := properties["PropagatesStopTo"].([]string)
-	return slices.Concat(parts, others)
+	return namesIn(properties, "ConsistsOf", "PropagatesStopTo")
 }
 
 // walk visits the given units and, recursively, the units that next returns. It returns the names of all of them.
@@ -54,13 +62,31 @@ func (c *connection) allParts(ctx context.Context, properties map[string]any) ([
 // dependentsOf returns the units to which systemd passes on the stop of a unit, given the unit's properties. It omits
 // the targets that merely require the unit, because a target such as local-fs.target stands for much of the machine.
 func dependentsOf(properties map[string]any) []string {
-	var names []string
-	for _, property := range []string{"BoundBy", "RequiredBy", "RequisiteOf"} {
-		list, _ := properties[property].([]string)
-		names = append(names, list...)
-	}
+	names := namesIn(properties, "RequiredBy", "RequisiteOf")
 	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, ".target") })
-	return slices.DeleteFunc(append(names, partsOf(properties)...), isClusterUnit)
+	return slices.DeleteFunc(slices.Concat(namesIn(properties, "BoundBy"), names, partsOf(properties)), isClusterUnit)
+}
+
+// unitsStoppedWhenUnneeded returns the units with StopWhenUnneeded=yes that a unit or its parts start, directly or through
+// each other. systemd stops them after the unit unless something else needs them. Other resources are left out.
+func (c *connection) unitsStoppedWhenUnneeded(
+	ctx context.Context, properties map[string]any, parts []string, resources *resourceSet,
+) ([]string, error) {
+	var found []string
+	startedBy := func(p map[string]any) []string { return namesIn(p, "Wants", "Requires", "BindsTo") }
+	_, err := walk(append(startedBy(properties), parts...), func(name string) ([]string, error) {
+		p, err := c.GetUnitPropertiesContext(ctx, name)
+		switch {
+		case err != nil || resources.contains(p):
+			return nil, err
+		case p["StopWhenUnneeded"] == true:
+			found = append(found, name)
+		case !slices.Contains(parts, name):
+			return nil, nil
+		}
+		return startedBy(p), nil
+	})
+	return found, err
 }
 
 // A dependent is a unit to which systemd passes on the stop of a resource's unit.
@@ -107,15 +133,11 @@ func (c *connection) allDependents(ctx context.Context, properties map[string]an
 
 // possibleWorkers returns a unit's parts, the units that are bound to it, and the units that systemd starts with it.
 func possibleWorkers(properties map[string]any) []string {
-	names := partsOf(properties)
-	for _, property := range []string{"BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers"} {
-		list, _ := properties[property].([]string)
-		names = append(names, list...)
-	}
-	return names
+	return append(partsOf(properties), namesIn(properties, "BoundBy", "Wants", "Requires", "BindsTo", "Upholds", "Triggers")...)
 }
 
-// A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped.
+// A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped. The value
+// for each name says whether its hold unit is in place.
 type resourceSet struct{ sync.Map }
 
 // contains reports whether the unit with the given properties is a resource. The drop-in identifies a resource that
@@ -138,11 +160,15 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 	if err != nil {
 		return err
 	}
-	dependents, err := c.allDependents(ctx, properties, resources)
-	if err != nil || len(parts)+len(dependents) == 0 {
+	unneeded, err := c.unitsStoppedWhenUnneeded(ctx, properties, parts, resources)
+	if err != nil {
 		return err
 	}
-	names := slices.Concat(parts, strings.Fields(managerUnits))
+	dependents, err := c.allDependents(ctx, properties, resources)
+	if err != nil || len(parts)+len(unneeded)+len(dependents) == 0 {
+		return err
+	}
+	names := slices.Concat(parts, unneeded, managerUnits)
 	for _, d := range dependents {
 		if d.role != otherResource {
 			names = append(names, d.name)
@@ -175,14 +201,16 @@ func (c *connection) readDependents(ctx context.Context, properties map[string]a
 }
 
 // isManager reports whether s describes one of the cluster's own units.
-func isManager(s sd.UnitStatus) bool { return slices.Contains(strings.Fields(managerUnits), s.Name) }
+func isManager(s sd.UnitStatus) bool { return slices.Contains(managerUnits, s.Name) }
 
 // firstStopping returns the name of the first dependent unit that is stopping, or "". The
-// argument also contains the states of the cluster's own units. If one of those has a job, the cluster may
-// be shutting down. Queued stop jobs are then ignored, because they may be waiting for that shutdown to
+// argument also contains the states of the cluster's own units. If one of those is to stop, the cluster is
+// shutting down. Queued stop jobs are then ignored, because they may be waiting for that shutdown to
 // finish.
 func firstStopping(states []sd.UnitStatus) string {
-	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool { return isManager(s) && s.JobType != "" })
+	clusterStopping := slices.ContainsFunc(states, func(s sd.UnitStatus) bool {
+		return isManager(s) && (s.JobType == "stop" || s.JobType == "restart")
+	})
 	for _, s := range states {
 		if !isManager(s) && (s.ActiveState == "deactivating" || s.JobType == "stop" && !clusterStopping) {
 			return s.Name

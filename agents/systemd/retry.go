@@ -61,7 +61,7 @@ func (c *Class) hasSucceeded(ctx context.Context, action, name string) bool {
 	case "stop":
 		return isStopped(u) && !c.hasFailedStop(name, u)
 	case "start", "monitor", "status":
-		return isActive(u) && !u.hasJob
+		return isActive(u) && !u.hasJob && u.startingPart == "" && u.deadPart == ""
 	}
 	return false
 }

@@ -27,6 +27,10 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	} else {
 		r = run(req)
 	}
+	// A script that asks systemd reports its service as stopped if systemd is re-executing itself at that moment.
+	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning && c.isRunning(ctx, name) {
+		r = run(req)
+	}
 	c.track(ctx, req, name, r)
 	return r
 }
@@ -61,6 +65,14 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	return r
+}
+
+// isRunning reports whether systemd says within a short time that a unit has a running daemon.
+func (c *Class) isRunning(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	defer cancel()
+	u, err := c.unitState(ctx, name)
+	return err == nil && u.sub == "running"
 }
 
 // hasStoppedCleanly reports whether a unit is inactive. If its stop command had failed, it would be marked as failed.

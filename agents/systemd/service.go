@@ -7,6 +7,8 @@ import (
 	"context"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A service holds the properties that show whether a service depends on its stop commands, which are those of
@@ -17,12 +19,14 @@ type service struct {
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
 	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
+	// hasYoungProcess is set if the service has no main process, and other processes that may be short-lived helpers.
+	hasYoungProcess bool
 	// stopUnproven is set if the service has failed after a successful start, and its stop commands
 	// were not seen to succeed.
 	stopUnproven bool
 }
 
-// maxSetupTime is how long a main process can run and still count as a setup command rather than a daemon.
+// maxSetupTime is how long a process can run and still count as a setup command rather than a daemon.
 const maxSetupTime = time.Minute
 
 // These codes say how a process has ended. They are CLD_EXITED and CLD_KILLED.
@@ -54,10 +58,18 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		}
 	case u.active == "active" && !s.oneshot && (s.remains || u.sub == "exited"):
 		processes, err := c.processes(ctx, name)
-		s.hasDaemon = showsDaemon(p, len(processes))
+		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
+		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
 		return err
 	}
 	return nil
+}
+
+// timeSince returns the time that has passed since one of systemd's monotonic timestamps.
+func timeSince(microseconds uint64) time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
+	return time.Duration(now.Nano()) - time.Duration(microseconds)*time.Microsecond
 }
 
 // haveSucceeded reports whether every command of a property such as ExecStopPost has exited with status 0 or is allowed
@@ -82,8 +94,8 @@ func hasStarted(properties map[string]any) bool {
 	return started >= max(attempted, began)
 }
 
-// showsDaemon reports whether an active service has or had a daemon, given its properties and its number of processes.
-func showsDaemon(p map[string]any, processes int) bool {
+// showsDaemon reports whether an active service has or had a daemon, given its properties.
+func showsDaemon(p map[string]any, hasLastingProcess bool) bool {
 	if pid, _ := p["MainPID"].(uint32); pid != 0 {
 		// Services of these types are active while a setup command is still running.
 		return p["Type"] != "simple" && p["Type"] != "exec" && p["Type"] != "idle"
@@ -91,5 +103,5 @@ func showsDaemon(p map[string]any, processes int) bool {
 	began, _ := p["ExecMainStartTimestampMonotonic"].(uint64)
 	ended, _ := p["ExecMainExitTimestampMonotonic"].(uint64)
 	wasKilled := p["ExecMainCode"] == killed // A setup command would have exited by itself.
-	return processes > 0 || wasKilled || ended > began+uint64(maxSetupTime/time.Microsecond)
+	return hasLastingProcess || wasKilled || ended > began+uint64(maxSetupTime/time.Microsecond)
 }

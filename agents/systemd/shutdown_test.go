@@ -78,18 +78,17 @@ func connectToFakeUnits(t *testing.T, units map[string]relations) *connection {
 	return conn
 }
 
-func TestHoldCoversUnitsThatAreNotOrderedYet(t *testing.T) {
+func TestHoldCoversAllUnitsThatStartBeforeTheController(t *testing.T) {
 	conn := connectToFakeUnits(t, map[string]relations{
 		"pacemaker.service":    {"Before": {"multi-user.target"}},
 		"quorate-crmd.service": {"Before": {"client"}},
 		"client":               {},
 		"multi-user.target":    {"Before": {"late"}},
-		"started":              {"Before": {"pacemaker.service"}},
-		"suite":                {"Before": {"pacemaker.service"}, "ConsistsOf": {"db", "late"}},
+		"suite":                {"ConsistsOf": {"db", "client"}},
 		"db":                   {},
 		"late":                 {},
 	})
-	for name, want := range map[string][]string{"started": nil, "suite": {"db"}, "db": {"db"}, "late": nil, "client": nil} {
+	for name, want := range map[string][]string{"suite": {"db", "suite"}, "db": {"db"}, "late": {"late"}, "client": nil} {
 		if got, err := conn.unitsToHold(t.Context(), name); err != nil || !slices.Equal(got, want) {
 			t.Errorf("unitsToHold(%s) = %v, %v, want %v", name, got, err, want)
 		}

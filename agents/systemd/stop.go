@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/agents"
@@ -29,14 +28,14 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s has lost its stop command (%s); unmask or restore the unit, and then run a cleanup", name, u.load)
 	}
-	clusterStopping := slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
+	clusterStopping := slices.ContainsFunc(managerUnits, func(manager string) bool {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	})
 	if clusterStopping {
 		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
-		// and that service is waiting for this unit to stop. But the drop-in tells systemd to stop
-		// this unit only after the cluster's service has stopped.
+		// and that service is waiting for this unit to stop. But the drop-in of an older release tells
+		// systemd to stop this unit only after the cluster's service has stopped.
 		c.removeDropIn(ctx, name)()
 	} else {
 		// Remove the drop-in after the stop. The stop's result does not depend on the daemon

@@ -165,7 +165,7 @@ func timeoutOf(req agents.Request) time.Duration {
 
 // causeOfTimeout returns the part of an exit reason that explains a timeout, with a leading colon.
 func causeOfTimeout(reason string) string {
-	if strings.HasPrefix(reason, errPartStopping.Error()) {
+	if strings.HasPrefix(reason, errPartStopping.Error()) || strings.HasPrefix(reason, errPartStarting.Error()) {
 		return ": " + reason
 	}
 	for _, cause := range []error{errReplyLost, errAbandoned, errReloading} {
@@ -220,8 +220,14 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err != nil {
 		return errorResult(verb, err)
 	}
-	if u, err = c.waitUntilSettled(ctx, name); err != nil {
+	if u, err = c.waitUntilSettled(ctx, name); err == nil {
+		u, err = c.awaitParts(ctx, name, u)
+	}
+	if err != nil {
 		return errorResult(verb, err)
+	}
+	if u.deadPart != "" {
+		return deadPartResult(name, u)
 	}
 	if !isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone,
@@ -231,8 +237,13 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	return agents.Result{}
 }
 
+func deadPartResult(name string, u unit) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s runs nothing because its part %s has failed; see systemctl status", name, u.deadPart)
+}
+
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
-	u, err := c.waitUntilSettled(ctx, name)
+	u, err := c.waitUntil(ctx, name, func(u unit) bool { return isSettled(u) || awaitsRestart(u) })
 	if err != nil {
 		return errorResult("monitor", err)
 	}
@@ -241,6 +252,13 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case a.StopRequested && c.hasFailedStop(name, u):
 		// The state "failed" alone is not enough, because a successful stop can leave that state too.
 		return failedStopResult(name)
+	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
+	case awaitsRestart(u):
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
+	case u.deadPart != "":
+		return deadPartResult(name, u)
+	case u.leftoverPart != "":
+		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
 	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)
 	case isStopped(u):
@@ -259,11 +277,24 @@ func isStopped(u unit) bool {
 	return !isActive(u) && u.active != "activating" && u.active != "deactivating" && !u.hasJob && !u.abandoned && u.stoppingPart == ""
 }
 
+func isSettled(u unit) bool { return isActive(u) || isStopped(u) }
+
+// awaitsRestart reports whether a service is down until its Restart= setting starts it again. The drop-in does not rule
+// that out, because a unit that a probe has found has none, and other drop-ins can override it.
+func awaitsRestart(u unit) bool {
+	return u.active == "activating" && strings.HasPrefix(u.sub, "auto-restart")
+}
+
 // waitUntilSettled waits until a unit is either active or stopped, and returns its state.
 func (c *Class) waitUntilSettled(ctx context.Context, name string) (unit, error) {
+	return c.waitUntil(ctx, name, isSettled)
+}
+
+// waitUntil waits until the state of a unit meets a condition, and returns that state.
+func (c *Class) waitUntil(ctx context.Context, name string, done func(unit) bool) (unit, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		u, err := c.unitState(ctx, name)
-		if err != nil || isActive(u) || isStopped(u) {
+		if err != nil || done(u) {
 			return u, err
 		}
 		if c.pause(ctx, wait) {

@@ -244,10 +244,10 @@ func TestValidAndInvalidUnitNames(t *testing.T) {
 
 func TestDropInFileMatchesUnitType(t *testing.T) {
 	for name, want := range map[string]string{
-		"web.service":          "[Unit]\nDescription=Cluster Controlled web\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n",
-		`srv-my\x2ddata.mount`: "[Unit]\nDescription=Cluster Controlled srv-my\\x2ddata.mount\nBefore=pacemaker.service pacemaker_remote.service\n",
-		"backup.timer":         "[Unit]\nDescription=Cluster Controlled backup.timer\nBefore=pacemaker.service pacemaker_remote.service\n",
-		`odd\.service`:         "[Unit]\nDescription=Cluster Controlled odd\\.service\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n",
+		"web.service":          "[Unit]\nDescription=Cluster Controlled web\n\n[Service]\nRestart=no\n",
+		`srv-my\x2ddata.mount`: "[Unit]\nDescription=Cluster Controlled srv-my\\x2ddata.mount\n",
+		"backup.timer":         "[Unit]\nDescription=Cluster Controlled backup.timer\n",
+		`odd\.service`:         "[Unit]\nDescription=Cluster Controlled odd\\.service\n\n[Service]\nRestart=no\n",
 	} {
 		f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 		c := class(t, f)
@@ -302,7 +302,7 @@ func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	b, err := os.ReadFile(path)
-	want := "[Unit]\nDescription=Cluster Controlled web\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n"
+	want := "[Unit]\nDescription=Cluster Controlled web\n\n[Service]\nRestart=no\n"
 	if err != nil || string(b) != want {
 		t.Errorf("%q, %v", b, err)
 	}

@@ -138,7 +138,8 @@ func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
 	}
 }
 
-// The stop commands of these services fail only because their daemons are already gone.
+// The stop commands of these services fail only because their daemons are already gone. The script's process counts
+// as a daemon once a monitor has seen it after a minute.
 func TestDeadDaemonCausesNoFencing(t *testing.T) {
 	const stop = "ExecStop=/bin/kill $MAINPID\n"
 	remaining := idleService + "RemainAfterExit=yes\n" + stop
@@ -146,7 +147,7 @@ func TestDeadDaemonCausesNoFencing(t *testing.T) {
 	for _, tc := range []struct{ name, file, text, command string }{
 		{"plain unit", "vip.service", idleService + stop, "systemctl kill vip"},
 		{"remaining unit", "vip.service", remaining, "sleep 12; systemctl kill vip"},
-		{"script", "/etc/init.d/vip", script, "kill $(cat /run/vip.pid)"},
+		{"script", "/etc/init.d/vip", script, "sleep 75; kill $(cat /run/vip.pid)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if moveAddressUnit(t, map[string]string{tc.file: tc.text}, tc.command) {
