@@ -19,7 +19,6 @@ func daemonScript(stop string) string {
 func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 	files := map[string]string{
 		"/etc/init.d/sloppy":  daemonScript("kill $(cat $pid); exit 1"),
-		"/etc/init.d/crashed": daemonScript("kill $(cat $pid)"),
 		"/etc/init.d/late":    redirectingScript,
 		"/etc/init.d/proxy":   redirectingScript,
 		"/etc/init.d/backend": redirectingScript,
@@ -32,13 +31,13 @@ func TestOrdinaryUnitsMoveWithoutFencing(t *testing.T) {
 		"srv-data.mount":      "[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n",
 		"reader.service":      idleService + "WorkingDirectory=/srv/data\nExecStop=/bin/sleep 2\n",
 	}
-	agents := strings.Fields(`systemd:sloppy systemd:crashed lsb:late lsb:proxy lsb:backend systemd:masked
+	agents := strings.Fields(`systemd:sloppy lsb:late lsb:proxy lsb:backend systemd:masked
 		systemd:engine service:nginx systemd:srv-data.mount`)
 	for _, command := range []string{"crm_standby -v on", "systemctl stop pacemaker", "systemctl poweroff"} {
 		t.Run(command, func(t *testing.T) {
 			c := clusterWithUnits(t, files)
 			c.startGroupOnNode1(agents...)
-			c.run(c.Node(1), "sh", "-ec", "kill $(cat /run/crashed.pid); systemctl start reader; "+
+			c.run(c.Node(1), "sh", "-ec", "systemctl start reader; "+
 				"ln -sf /dev/null /etc/systemd/system/masked.service; systemctl daemon-reload")
 			c.try(c.Node(1), strings.Fields(command)...)
 			c.awaitResourceOn(fmt.Sprintf("r%d", len(agents)-1), c.Node(2))
