@@ -42,8 +42,21 @@ const keepsParams = "CRM_meta_keeps_parameters"
 // KeepingParams returns a copy of a probe whose result does not replace the parameters of the resource's [Instance].
 // A probe that finds a service does not show which parameters are in effect. Use this method if nobody can have
 // restarted the service since those parameters were recorded.
-func (op Op) KeepingParams() Op {
-	params := map[string]string{keepsParams: "true"}
+func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
+
+// prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
+const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
+
+// PreferringRecordedParams returns a copy of a probe that is repeated with the parameters of the resource's [Instance] even
+// if it finds the service. If both runs find it, the second one is reported, so the change of parameters still causes a
+// restart. Use this method if nobody has declared that the service runs with the new parameters.
+func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
+
+// PrefersRecordedParams reports whether op was returned by [Op.PreferringRecordedParams].
+func (op Op) PrefersRecordedParams() bool { return op.Params[prefersRecorded] != "" }
+
+func (op Op) withFlag(name string) Op {
+	params := map[string]string{name: "true"}
 	maps.Copy(params, op.Params)
 	op.Params = params
 	return op

@@ -115,9 +115,14 @@ func (n *Node) SetManaged(id string, managed bool) {
 // PrepareProbe returns the probe to submit. If the service has been under the cluster's control since it was started with
 // other parameters, the probe is marked so that the executor keeps those parameters for the stop. If it was started with
 // another agent, the probe uses that agent. Its record then makes the scheduler restart the service.
+//
+// If the history was lost with the previous controller, no refresh has declared that the service runs with new
+// parameters. The probe then prefers the recorded ones.
 func (n *Node) PrepareProbe(probe lrmd.Op) lrmd.Op {
 	erased, i := n.unconfirmed[probe.Resource], n.instances[probe.Resource]
 	switch {
+	case erased == nil && !i.Failed && i.Agent == probe.Agent && !maps.Equal(i.Params, InstanceParams(probe.Params)):
+		return probe.PreferringRecordedParams()
 	case erased == nil || !erased.managed:
 	case i.Known() && i.Agent != probe.Agent:
 		return i.Apply(probe)

@@ -80,16 +80,23 @@ func isUnchecked(res lrmd.Result) bool {
 
 // needsSecondProbe reports whether a probe must be repeated with the agent and parameters that the resource
 // was last active with. That is necessary if the probe's result counts as "stopped" or "unpromoted" but the
-// configuration has changed, because the probe may then have missed the old instance or its role.
+// configuration has changed, because the probe may then have missed the old instance or its role. The controller can also
+// ask for the repetition.
 func (c *Core) needsSecondProbe(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "monitor" || e.recurs() || e.firstRun != nil {
 		return false
 	}
-	if res.ExitCode != outcome.NotRunning && !isUnchecked(res) && !findsUnpromoted(e.op, res) {
+	if res.ExitCode != outcome.NotRunning && !isUnchecked(res) && !findsUnpromoted(e.op, res) && !needsComparison(e.op, res) {
 		return false
 	}
 	i := c.instances.For(e.op)
 	return i.Known() && (i.Agent != e.op.Agent || !maps.Equal(i.Params, lrmd.InstanceParams(e.op.Params)))
+}
+
+// needsComparison reports whether a probe has found a healthy service that may still run with its recorded parameters; see
+// [lrmd.Op.PreferringRecordedParams].
+func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
+	return probe.PrefersRecordedParams() && res.ShowsActive() && res.ExitCode != outcome.FailedPromoted
 }
 
 // needsSecondStop reports whether a successful stop must be repeated with the parameters of the last reload.
@@ -152,8 +159,11 @@ func (c *Core) chooseProbe(e *entry, res lrmd.Result) lrmd.Result {
 	switch {
 	case res.ExitCode == outcome.NotRunning:
 		return *e.firstRun
+	case needsComparison(e.op, *e.firstRun) && res.Status == lrmd.StatusDone && res.ExitCode == e.firstRun.ExitCode:
 	case findsUnpromoted(e.op, *e.firstRun):
 		return c.chooseRole(*e.firstRun, res)
+	case needsComparison(e.op, *e.firstRun):
+		return *e.firstRun // Only the new parameters describe the service correctly.
 	case c.isFailureCleanedUp(e.op.Resource) && !res.ShowsActive():
 		return *e.firstRun
 	}

@@ -4,6 +4,7 @@
 package queue
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/quorate/quorate/lrmd"
@@ -26,6 +27,34 @@ func TestRejectedProbeIsRetriedWithOldParameters(t *testing.T) {
 			if got := out[len(out)-1].(Report).Result.ExitCode; got == rejected {
 				t.Errorf("after %d cleanups, the running resource is reported as stopped (%d)", cleanups, got)
 			}
+		}
+	}
+}
+
+// A probe finds the service with its new parameters. The old ones are reported only if they describe it equally well.
+func TestProbeCanPreferRecordedParameters(t *testing.T) {
+	for name, tt := range map[string]struct {
+		first, second lrmd.ExitCode
+		want          string
+	}{
+		"both find the service":           {0, 0, "old"},
+		"both find it promoted":           {8, 8, "old"},
+		"the old ones find nothing":       {0, 7, "new"},
+		"the old ones do not work":        {0, 1, "new"},
+		"the old ones miss the promotion": {8, 0, "new"},
+	} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		c.Forget(0, "fs")
+		submit(t, c, operation("monitor", "new").PreferringRecordedParams())
+		second, ok := c.Finished(0, c.lastRun, lrmd.Result{ExitCode: tt.first})[0].(Start)
+		if !ok {
+			t.Fatalf("%s: the probe is not repeated", name)
+		}
+		out := c.Finished(0, second.Run, lrmd.Result{ExitCode: tt.second})
+		got, want := out[len(out)-1].(Report).Result, lrmd.InstanceParams(operation("monitor", tt.want).Params)
+		if got.ExitCode != tt.first || !maps.Equal(lrmd.InstanceParams(got.Op.Params), want) || !maps.Equal(c.instances["fs"].Params, want) {
+			t.Errorf("%s: the result is %+v, and the record is %+v", name, got, c.instances["fs"])
 		}
 	}
 }
