@@ -67,7 +67,7 @@ func (l *Node) mayMissManualStart() bool {
 }
 
 // retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That
-// is necessary if the nodes that have left could later have quorum on their own. They would not learn that n has stopped
+// is necessary if too few controllers remain. The nodes that have left would not learn that n has stopped
 // its stack, and disarmed its watchdog, while it ran an unmanaged resource.
 //
 // The record of an older release is left alone, because the remaining controllers would restore it.
@@ -77,7 +77,7 @@ func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 		return false
 	}
 	votes, _ := l.votesOfControllers(n.ID, stays)
-	return l.mayHaveQuorumWithout(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
+	return l.areTooFew(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
 }
 
 // awaitsPeerRetraction reports whether a record that this controller must retract before it exits is still set.
@@ -91,7 +91,13 @@ func (l *Node) awaitsPeerRetraction() bool {
 // not set it again while they can still store that change.
 func (l *Node) mayBeRetractedByPeers() bool {
 	votes, othersLeave := l.votesOfControllers(l.Cfg.Self, func(p *peer.Node) bool { return !l.requestsShutdown(p.UUID()) })
-	return othersLeave && l.mayHaveQuorumWithout(votes) && l.mayHaveUnmanaged()
+	return othersLeave && l.areTooFew(votes) && l.mayHaveUnmanaged()
+}
+
+// areTooFew reports whether controllers with the given votes can no longer retract a record safely. Either they would lack
+// quorum on their own, or the other nodes could have it.
+func (l *Node) areTooFew(votes uint32) bool {
+	return votes < l.Quorum.Quorum || l.mayHaveQuorumWithout(votes)
 }
 
 func (l *Node) requestsShutdown(uuid string) bool { return l.Seen.Attr(uuid, "shutdown") != "" }
