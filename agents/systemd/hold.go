@@ -12,13 +12,15 @@ import (
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
+	"github.com/godbus/dbus/v5"
 
 	"github.com/quorate/quorate/agents"
 )
 
 // When the machine shuts down, systemd stops all units at once unless they are ordered. Each resource therefore gets a
 // "hold unit": a transient service that does nothing, and is ordered after the resource's units and before the
-// controller. It changes none of their settings, needs no daemon reload, and has no effect if only the cluster stops.
+// controller. It changes none of their settings, and needs no daemon reload. It also stops with the cluster, because that
+// stops a unit with Requires=corosync.service too.
 //
 // The resource's units are not ordered before the controller directly, because a restart of the controller would then
 // wait for their jobs. Nor does the order name pacemaker.service. That unit can be inactive while the controller runs, and
@@ -28,6 +30,8 @@ const (
 	holdPrefix = "cluster-hold-"
 	// holdTimeout limits how long the creation or removal of a hold unit can delay an action.
 	holdTimeout = 3 * time.Second
+	// lateHoldTimeout limits a second attempt to create a hold unit.
+	lateHoldTimeout = 2 * time.Minute
 )
 
 // holdName returns the name of a unit's hold unit. It contains a hash, because unit names are limited in length.
@@ -47,7 +51,21 @@ func (c *Class) track(ctx context.Context, req agents.Request, name string, r ag
 		return
 	}
 	if isHeld, _ := c.resources.Load(name); req.Interval == 0 || isHeld != true {
-		c.resources.Store(name, c.changeHold(ctx, name, c.mgr.hold))
+		ok := c.changeHold(ctx, name, c.mgr.hold)
+		c.resources.Store(name, ok)
+		if !ok && req.Interval == 0 {
+			go c.holdLate(context.WithoutCancel(ctx), name) // The resource may have no monitor that would try again.
+		}
+	}
+}
+
+// holdLate creates a hold unit without delaying an action. A daemon reload can keep systemd busy for many seconds.
+func (c *Class) holdLate(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(ctx, lateHoldTimeout)
+	defer cancel()
+	_, err := retry(ctx, c, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.mgr.hold(ctx, name) })
+	if err == nil {
+		c.resources.CompareAndSwap(name, false, true)
 	}
 }
 
@@ -79,6 +97,7 @@ func (b *bus) hold(ctx context.Context, name string) error {
 		sd.PropExecStart([]string{"/bin/true"}, true),
 		sd.PropAfter(units...),
 		sd.PropBefore(controllerUnits...),
+		{Name: "PartOf", Value: dbus.MakeVariant([]string{"pacemaker.service", "corosync.service", "quorate.target"})},
 	}, nil)
 	if isSystemdError(err, "UnitExists") {
 		return nil

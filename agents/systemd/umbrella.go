@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-
-	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
 // An umbrella unit does nothing itself, and only starts and stops its parts. Debian's postgresql.service is an example.
@@ -23,22 +21,61 @@ func isUmbrella(name string, u unit) bool {
 	return filepath.Ext(name) == ".target" || u.service.oneshot && !u.service.hasStopCommand
 }
 
-// ownParts returns the states of a unit's direct and indirect parts, except for those that are resources themselves.
-func (c *connection) ownParts(ctx context.Context, properties map[string]any, resources *resourceSet) ([]sd.UnitStatus, error) {
-	var others []string
-	parts, err := walk(partsOf(properties), func(name string) ([]string, error) {
-		p, err := c.GetUnitPropertiesContext(ctx, name)
-		if resources.contains(p) {
-			others = append(others, name)
-			return nil, err
-		}
-		return partsOf(p), err
-	})
-	parts = slices.DeleteFunc(parts, func(name string) bool { return slices.Contains(others, name) })
+// A member is a unit that does some of a resource's work.
+type member struct {
+	name      string
+	isOwnPart bool // it is a part, and not a resource itself
+	isWanted  bool // the resource's unit or another part starts it
+	isRunning bool // it is an active service, or a part that is an active mount
+	// hasEnded is set if the member has failed, or has been active and is not now. It is not set if a socket or similar
+	// unit starts the member on demand.
+	hasEnded   bool
+	isStarting bool
+	isTask     bool // it is a starting oneshot service that will not remain active
+}
+
+// memberOf describes a unit, given its properties.
+func memberOf(name string, p map[string]any, isOwnPart bool) member {
+	state, _ := p["ActiveState"].(string)
+	sub, _ := p["SubState"].(string)
+	activated, _ := p["ActiveEnterTimestampMonotonic"].(uint64)
+	u, ext := unit{active: state, sub: sub}, filepath.Ext(name)
+	hasExited := ext == ".service" && state == "inactive" && activated > 0 && p["ConditionResult"] == true
+	return member{
+		name:       name,
+		isOwnPart:  isOwnPart,
+		isRunning:  isActive(u) && (ext == ".service" || ext == ".mount" && isOwnPart),
+		hasEnded:   (state == "failed" || awaitsRestart(u) || hasExited) && len(namesIn(p, "TriggeredBy")) == 0,
+		isStarting: isJob(p["Job"]) && !isActive(u) && state != "deactivating",
+	}
+}
+
+// membersOf returns a unit's direct and indirect parts, and the other units that it starts or that are bound to it.
+func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
+	parts, err := c.allParts(ctx, properties)
 	if err != nil || len(parts) == 0 {
 		return nil, err
 	}
-	return c.ListUnitsByNamesContext(ctx, parts)
+	var members []member
+	wanted := namesIn(properties, "Wants", "Requires")
+	_, err = walk(slices.Concat(parts, possibleWorkers(properties)), func(name string) ([]string, error) {
+		p, err := c.GetUnitPropertiesContext(ctx, name)
+		m := memberOf(name, p, slices.Contains(parts, name) && !resources.contains(p))
+		if err == nil && m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
+			var service map[string]any
+			service, err = c.GetUnitTypePropertiesContext(ctx, name, "Service")
+			m.isTask = service["Type"] == "oneshot" && service["RemainAfterExit"] == false
+		}
+		if m.isOwnPart {
+			wanted = append(wanted, namesIn(p, "Wants", "Requires")...)
+		}
+		members = append(members, m)
+		return nil, err
+	})
+	for i := range members {
+		members[i].isWanted = slices.Contains(wanted, members[i].name)
+	}
+	return members, err
 }
 
 // readParts records in u what the parts of a unit say about the resource. The properties are those of the unit.
@@ -48,39 +85,30 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 	if !hasEnded && (u.active != "active" || !isUmbrella(name, *u)) {
 		return nil
 	}
-	parts, err := c.ownParts(ctx, properties, resources)
-	if hasEnded {
-		u.leftoverPart = firstRunning(parts)
-	} else {
-		u.startingPart, u.deadPart = judgeParts(parts, namesIn(properties, "Wants", "Requires"))
+	members, err := c.membersOf(ctx, properties, resources)
+	if !hasEnded {
+		u.startingPart, u.deadPart = judgeParts(members)
+	} else if i := slices.IndexFunc(members, func(m member) bool { return m.isOwnPart && m.isRunning }); i >= 0 {
+		u.leftoverPart = members[i].name
 	}
 	return err
 }
 
-// firstRunning returns the name of the first service or mount that is active, or "". Other units, such as sockets and
-// timers, are often active on every node.
-func firstRunning(parts []sd.UnitStatus) string {
-	for _, s := range parts {
-		if ext := filepath.Ext(s.Name); isActive(unit{active: s.ActiveState}) && (ext == ".service" || ext == ".mount") {
-			return s.Name
-		}
-	}
-	return ""
-}
-
-// judgeParts returns the name of a part that is starting, and of a wanted part that has failed while no other part runs.
-// Each name is "" if there is no such part. One failure among several parts does not count, because it may be a helper
-// or an unused instance.
-func judgeParts(parts []sd.UnitStatus, wanted []string) (starting, dead string) {
-	for _, s := range parts {
+// judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while nothing
+// else runs. Each name is "" if there is no such part. One failure among several members does not count, because it may
+// be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
+func judgeParts(members []member) (starting, dead string) {
+	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning })
+	for _, m := range members {
 		switch {
-		case s.JobType == "start" || s.JobType == "restart":
-			starting = s.Name
-		case s.ActiveState == "failed" && slices.Contains(wanted, s.Name):
-			dead = s.Name
+		case !m.isOwnPart:
+		case m.isStarting && (!m.isTask || !anyRuns):
+			starting = m.name
+		case m.hasEnded && m.isWanted:
+			dead = m.name
 		}
 	}
-	if starting != "" || firstRunning(parts) != "" {
+	if anyRuns || slices.ContainsFunc(members, func(m member) bool { return m.isStarting }) {
 		dead = ""
 	}
 	return starting, dead

@@ -8,27 +8,28 @@ import (
 	"testing"
 	"testing/synctest"
 
-	sd "github.com/coreos/go-systemd/v22/dbus"
-
 	"github.com/quorate/quorate/agents"
 )
 
-func TestUmbrellaUnitIsDeadOnlyIfNoPartRuns(t *testing.T) {
-	failed := sd.UnitStatus{Name: "db.service", ActiveState: "failed"}
+func TestUmbrellaUnitIsDeadOnlyIfNothingRuns(t *testing.T) {
+	ended := member{name: "db", isOwnPart: true, isWanted: true, hasEnded: true}
+	running := member{name: "worker", isRunning: true}
+	task := member{name: "task", isOwnPart: true, isStarting: true, isTask: true}
 	for name, c := range map[string]struct {
-		parts          []sd.UnitStatus
+		members        []member
 		starting, dead string
 	}{
-		"the only part has failed":    {parts: []sd.UnitStatus{failed}, dead: "db.service"},
-		"only a timer is left":        {parts: []sd.UnitStatus{failed, {Name: "dump.timer", ActiveState: "active"}}, dead: "db.service"},
-		"another part runs":           {parts: []sd.UnitStatus{failed, {Name: "other.service", ActiveState: "active"}}},
-		"an unwanted part has failed": {parts: []sd.UnitStatus{{Name: "other.service", ActiveState: "failed"}}},
-		"the part has finished":       {parts: []sd.UnitStatus{{Name: "db.service", ActiveState: "inactive"}}},
-		"another part is starting": {
-			parts: []sd.UnitStatus{failed, {Name: "other.service", ActiveState: "inactive", JobType: "start"}}, starting: "other.service",
+		"the only part has ended":    {members: []member{ended}, dead: "db"},
+		"another worker runs":        {members: []member{ended, running}},
+		"an unwanted part has ended": {members: []member{{name: "db", isOwnPart: true, hasEnded: true}}},
+		"another resource has ended": {members: []member{{name: "db", isWanted: true, hasEnded: true}}},
+		"only a task is starting":    {members: []member{ended, task}, starting: "task"},
+		"a task follows the daemon":  {members: []member{running, task}},
+		"a second daemon is starting": {
+			members: []member{running, {name: "db", isOwnPart: true, isStarting: true}}, starting: "db",
 		},
 	} {
-		if starting, dead := judgeParts(c.parts, []string{"db.service"}); starting != c.starting || dead != c.dead {
+		if starting, dead := judgeParts(c.members); starting != c.starting || dead != c.dead {
 			t.Errorf("%s: the starting part is %q, and the dead part is %q", name, starting, dead)
 		}
 	}
@@ -41,9 +42,9 @@ func TestUnitThatNeedsAStopIsReportedAsFailed(t *testing.T) {
 		u              unit
 	}{
 		{"monitor", "going to restart", unit{active: "activating", sub: "auto-restart"}},
-		{"monitor", "db.service has failed", unit{active: "active", deadPart: "db.service"}},
+		{"monitor", "db.service has ended", unit{active: "active", deadPart: "db.service"}},
 		{"monitor", "db.service still runs", unit{active: "failed", leftoverPart: "db.service"}},
-		{"start", "db.service has failed", unit{active: "active", deadPart: "db.service"}},
+		{"start", "db.service has ended", unit{active: "active", deadPart: "db.service"}},
 		{"start", "still starting: db.service", unit{active: "active", startingPart: "db.service"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

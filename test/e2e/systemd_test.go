@@ -57,7 +57,7 @@ func TestSystemdUnitsSurviveDaemonReexec(t *testing.T) {
 	if out := c.run(n, "crm_mon", "-1f"); strings.Contains(out, "fail-count=") || strings.Contains(out, "Failed Resource Actions") {
 		t.Errorf("healthy units failed:\n%s", out)
 	}
-	if out := c.run(n, "systemctl", "show", "-p", "Before", mount); !strings.Contains(out, "pacemaker.service") {
-		t.Errorf("the mount unit is not ordered before pacemaker.service: %s", out)
+	if out := c.run(n, "systemctl", "show", "-p", "Before", mount); !strings.Contains(out, "cluster-hold-") {
+		t.Errorf("the mount unit has no hold unit: %s", out)
 	}
 }

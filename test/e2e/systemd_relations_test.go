@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+// The database's unit requires corosync, as the unit of a lock manager does. However the stack is stopped, the database
+// must keep running until the application has stopped.
+func TestUnitThatRequiresCorosyncStopsInOrder(t *testing.T) {
+	for _, unit := range []string{"pacemaker", "corosync", "quorate.target"} {
+		t.Run(unit, func(t *testing.T) {
+			files := maps.Clone(orderedStopUnits)
+			files["db.service"] = "[Unit]\nRequires=corosync.service\nAfter=corosync.service\n" + files["db.service"]
+			c := clusterWithUnits(t, files)
+			c.startGroupOnNode1("systemd:db", "systemd:app")
+			c.leaveWithoutFencing("systemctl stop "+unit, "r1")
+			c.expectEvents("app db")
+		})
+	}
+}
+
+// The only daemon of an umbrella unit ends and stays down. The cluster must recover it, or show the failure.
+func TestLossOfOnlyPartIsNoticed(t *testing.T) {
+	const (
+		part   = "[Unit]\nPartOf=suite.service\nBefore=suite.service\n"
+		daemon = "[Service]\nExecStart=/bin/sh -c 'while [ ! -e /run/broken ]; do sleep 0.1; done; exit 1'\n"
+	)
+	for _, tc := range []struct{ name, wanted, db, fault string }{
+		{"control", "db.service", part + daemon, "touch /run/broken"},
+		{"restarting", "db.service", part + daemon + "Restart=on-failure\nRestartSec=5\n", "touch /run/broken"},
+		{"terminated", "db.service", part + idleService, "systemctl kill -s TERM db"},
+		{"nested", "workers.target", "[Unit]\nPartOf=workers.target\n" + daemon, "touch /run/broken"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			files := map[string]string{"suite.service": "[Unit]\nWants=" + tc.wanted + "\n" + umbrellaService, "db.service": tc.db}
+			if tc.wanted == "workers.target" {
+				files[tc.wanted] = "[Unit]\nPartOf=suite.service\nWants=db.service\n"
+			}
+			c := clusterWithUnits(t, files)
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:suite op monitor interval=1s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", c.Node(1))
+			c.awaitIdle()
+			c.run(c.Node(1), "sh", "-c", tc.fault)
+			c.awaitLine(c.Node(1), "crm_mon -1", "Failed Resource Actions")
+		})
+	}
+}
+
+// The daemon of the suite is healthy. An optional helper that fails or takes long must not fail the start.
+func TestOptionalPartDoesNotFailStart(t *testing.T) {
+	for _, tc := range []struct{ name, tie, helper string }{
+		{"control", "PartOf", "/bin/false"},
+		{"bound daemon", "BindsTo", "/bin/false"},
+		{"long job", "PartOf", "/bin/sleep 600"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{
+				"suite.service":  "[Unit]\nWants=db.service warmup.service\n" + umbrellaService,
+				"db.service":     "[Unit]\n" + tc.tie + "=suite.service\nAfter=suite.service\n" + idleService,
+				"warmup.service": "[Unit]\nPartOf=suite.service\nAfter=db.service\n[Service]\nType=oneshot\nExecStart=" + tc.helper + "\n",
+			})
+			c.crmConfigure(c.Node(1), "primitive r0 systemd:suite op monitor interval=1s op start timeout=20s\nlocation home r0 100: node1")
+			c.awaitResourceOn("r0", c.Node(1))
+			c.awaitIdle()
+			if status := c.run(c.Node(1), "crm_mon", "-1"); strings.Contains(status, "Failed Resource Actions") {
+				t.Errorf("a healthy service has failed:\n%s", status)
+			}
+		})
+	}
+}
