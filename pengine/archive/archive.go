@@ -45,6 +45,8 @@ const (
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
+	// closeTimeout limits the wait for queued inputs at exit. systemd kills the daemon after 10 s.
+	closeTimeout = 5 * time.Second
 )
 
 // An Item is a scheduler input to archive.
@@ -233,7 +235,7 @@ func (a *Archive) writeOne(j job) error {
 	return atomicfile.WriteFile(a.lastFile(j.Series), []byte(strconv.Itoa(j.next)+"\n"), 0o640)
 }
 
-// Close waits until all queued inputs have been written.
+// Close waits until all queued inputs have been written, or for five seconds at most.
 func (a *Archive) Close() error {
 	a.mu.Lock()
 	if !a.closed {
@@ -242,6 +244,12 @@ func (a *Archive) Close() error {
 		close(a.jobs)
 	}
 	a.mu.Unlock()
-	<-a.done
+	limit := a.clock.NewTimer(closeTimeout)
+	defer limit.Stop()
+	select {
+	case <-a.done:
+	case <-limit.C():
+		a.log.Warn("some scheduler inputs are not saved because writing them takes too long", "dir", a.dir, "inputs", len(a.jobs)+1)
+	}
 	return nil
 }
