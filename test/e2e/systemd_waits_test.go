@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // On Debian, this init script passes every action to the unit with the script's name.
@@ -138,16 +140,22 @@ func TestPartOfInitScriptRunsOnceAtPoweroff(t *testing.T) {
 	}
 }
 
-// The stop commands of these services fail only because their daemons are already gone. The script's process counts
-// as a daemon once a monitor has seen it after a minute.
+// The stop commands of these services fail only because their daemons are already gone.
 func TestDeadDaemonCausesNoFencing(t *testing.T) {
 	const stop = "ExecStop=/bin/kill $MAINPID\n"
 	remaining := idleService + "RemainAfterExit=yes\n" + stop
-	script := daemonScript("kill $(cat $pid)")
+	t.Run("script", func(t *testing.T) {
+		c := clusterWithUnits(t, map[string]string{"/etc/init.d/vip": daemonScript("kill $(cat $pid)")})
+		c.startGroupOnNode1("systemd:vip")
+		lab.Until(t, 2*time.Minute, "a monitor recognizes the script's process as a daemon", func() error {
+			return c.try(c.Node(1), "grep", `"had_daemon":true`, "/run/quorate/lrmd/systemd/vip.service").Err()
+		})
+		c.run(c.Node(1), "sh", "-c", "kill $(cat /run/vip.pid)")
+		c.leaveWithoutFencing("crm_standby -v on", "r0")
+	})
 	for _, tc := range []struct{ name, file, text, command string }{
 		{"plain unit", "vip.service", idleService + stop, "systemctl kill vip"},
 		{"remaining unit", "vip.service", remaining, "sleep 12; systemctl kill vip"},
-		{"script", "/etc/init.d/vip", script, "sleep 75; kill $(cat /run/vip.pid)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if moveAddressUnit(t, map[string]string{tc.file: tc.text}, tc.command) {
