@@ -137,7 +137,7 @@ func possibleWorkers(properties map[string]any) []string {
 }
 
 // A resourceSet holds the names of the units that the cluster has started or found, and has not yet stopped. The value
-// for each name says whether its hold unit is in place.
+// for each name is true if its hold unit is in place.
 type resourceSet struct{ sync.Map }
 
 // contains reports whether the unit with the given properties is a resource. The drop-in identifies a resource that

@@ -95,7 +95,7 @@ func (c *connection) readParts(ctx context.Context, name string, properties map[
 }
 
 // judgeParts returns the name of a part that the start must wait for, and of a wanted part that has ended while nothing
-// else runs. Each name is "" if there is no such part. One failure among several members does not count, because it may
+// else runs. Each name is "" if there is no such part. One failure among several members is ignored, because it may
 // be a helper or an unused instance. Likewise, a task such as warming a cache is not awaited once a service runs.
 func judgeParts(members []member) (starting, dead string) {
 	anyRuns := slices.ContainsFunc(members, func(m member) bool { return m.isRunning })

@@ -48,7 +48,7 @@ func (l *Node) mayHaveUnmanaged() bool {
 }
 
 // DCIdle handles the DC's announcement that it is idle. By then, it has run the probes that an administrator requested
-// before ending a maintenance. A DC without quorum does not count, because the other nodes may still be in maintenance.
+// before ending a maintenance. A DC without quorum is ignored, because the other nodes may still be in maintenance.
 func (l *Node) DCIdle() {
 	if l.hasQuorum() && !l.Stale {
 		l.unmanaged.recent = l.mayHaveUnmanaged()
@@ -56,7 +56,7 @@ func (l *Node) DCIdle() {
 }
 
 // mayMissManualStart reports whether this node may run a service that was started by hand, while other nodes rely on its
-// watchdog. Nodes that have left cleanly do not count, so that a cluster can be stopped one node at a time. They have
+// watchdog. Nodes that have left cleanly are ignored, so that a cluster can be stopped one node at a time. They have
 // retracted this node's record; see [Node.retractsOnDeparture].
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
