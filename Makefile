@@ -98,7 +98,7 @@ NODE_SAFETY_TESTS = \
 	TestDeathOfOnlyDaemonIsNoticed TestStopWaitsForWorkersOfTarget TestLateUnitCausesNoFencingOfMountAtPoweroff \
 	TestLateUnitKeepsOtherUnitsInOrderAtPoweroff TestPoweroffKeepsOrderAfterDaemonFailedAtStart \
 	TestStackStopDoesNotBlockQueuedStart TestReexecDoesNotFailServiceClass TestCrashLoopIsNoticed \
-	TestUnitThatRequiresCorosyncStopsInOrder TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart
+	TestUnitThatRequiresCorosyncStopsInOrder TestUnitsKeepTheirOrderAfterStackRestarts TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

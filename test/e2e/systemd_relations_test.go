@@ -73,3 +73,24 @@ func TestOptionalPartDoesNotFailStart(t *testing.T) {
 		})
 	}
 }
+
+// Hold units are restarted together with the stack. That must neither block the restart nor lose the order of a later poweroff.
+func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
+	for _, maintenance := range []string{"off", "on"} {
+		t.Run("maintenance "+maintenance, func(t *testing.T) {
+			c := clusterWithUnits(t, orderedStopUnits)
+			c.startGroupOnNode1("systemd:db", "systemd:app")
+			c.run(c.Node(1), "crm", "-w", "maintenance", maintenance)
+			for _, unit := range []string{"pacemaker", "corosync"} {
+				c.run(c.Node(1), "systemctl", "restart", unit)
+				c.awaitOnline(c.members()...)
+				c.awaitResourceOn("r1", c.Node(1))
+				c.awaitIdle()
+			}
+			c.run(c.Node(1), "crm", "-w", "maintenance", "off")
+			c.run(c.Node(1), "truncate", "-s", "0", "/run/lab/events")
+			c.leaveWithoutFencing("systemctl poweroff", "r1")
+			c.expectEvents("app db")
+		})
+	}
+}
