@@ -206,7 +206,7 @@ func TestReexecDoesNotFailServiceClass(t *testing.T) {
 			c.awaitIdle()
 			for range 12 {
 				c.try(c.Node(1), "systemctl", "daemon-reexec")
-				time.Sleep(700 * time.Millisecond)
+				time.Sleep(700 * time.Millisecond) // Space the faults out, so that they hit different phases of a monitor.
 			}
 			c.awaitIdle()
 			if status := c.run(c.Node(2), "crm_mon", "-1"); strings.Contains(status, "Failed Resource Actions") {
