@@ -56,8 +56,8 @@ func (l *Node) DCIdle() {
 }
 
 // mayMissManualStart reports whether this node may run a service that was started by hand, while other nodes rely on its
-// watchdog. Nodes that have left cleanly are ignored, so that a cluster can be stopped one node at a time. They have
-// retracted this node's record; see [Node.retractsOnDeparture].
+// watchdog. Nodes that have left cleanly are ignored, so that a cluster can be stopped one node at a time. If a resource
+// was unmanaged when they left, they have retracted this node's record; see [Node.retractsOnDeparture].
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
 		return false
