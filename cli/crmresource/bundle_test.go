@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -31,7 +32,7 @@ func withBundle(t *testing.T) fixture {
 
 func (b fixture) invocationFor(rsc, node string) *invocation {
 	b.t.Helper()
-	c, err := status.Unpack(b.root(), status.Settings{})
+	c, err := status.Unpack(b.root(), status.Settings{Now: time.Now()})
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -54,6 +55,7 @@ func TestCleanupCoversEveryBundleReplica(t *testing.T) {
 	if name := cleanupName(top); name != "inner" {
 		t.Errorf("the controller is asked about %s", name)
 	}
+	k.c.FindNode("box-0").Online, k.c.FindNode("box-1").Online = true, true
 	if got := k.cleanupMessages(top); !slices.Equal(got, []string{"Cleaned up inner:0 on box-0", "Cleaned up inner:1 on box-1"}) {
 		t.Error(got)
 	}

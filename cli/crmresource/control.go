@@ -121,16 +121,17 @@ func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 }
 
 // cleanupMessages returns the lines to print after cleaning up r. There is one line, such as
-// "Cleaned up web on node1", for each affected primitive and node.
+// "Cleaned up web on node1", for each affected primitive and node. The controller skips an offline node
+// unless the request names it.
 func (k *invocation) cleanupMessages(r *status.Resource) []string {
 	var out []string
 	for _, p := range primitivesOf(r) {
 		for _, n := range k.c.Nodes {
-			if k.n != nil && n != k.n || !canHaveHistoryOn(p, n) ||
-				r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n) {
-				continue
+			isTarget := n == k.n || k.n == nil && n.Online
+			isOtherInstance := r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n)
+			if isTarget && canHaveHistoryOn(p, n) && !isOtherInstance {
+				out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))
 			}
-			out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))
 		}
 	}
 	return out
