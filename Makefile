@@ -98,7 +98,8 @@ NODE_SAFETY_TESTS = \
 	TestDeathOfOnlyDaemonIsNoticed TestStopWaitsForWorkersOfTarget TestLateUnitCausesNoFencingOfMountAtPoweroff \
 	TestLateUnitKeepsOtherUnitsInOrderAtPoweroff TestPoweroffKeepsOrderAfterDaemonFailedAtStart \
 	TestStackStopDoesNotBlockQueuedStart TestReexecDoesNotFailServiceClass TestCrashLoopIsNoticed \
-	TestUnitThatRequiresCorosyncStopsInOrder TestUnitsKeepTheirOrderAfterStackRestarts TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart
+	TestUnitThatRequiresCorosyncStopsInOrder TestUnitsKeepTheirOrderAfterStackRestarts TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart \
+	TestUmbrellaUnitFailsIfItsOnlyPartCannotStart TestDeathOfOnlyPartIsNoticedBesidePrerequisite
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

@@ -27,8 +27,8 @@ type member struct {
 	isOwnPart bool // it is a part, and not a resource itself
 	isWanted  bool // the resource's unit or another part starts it
 	isRunning bool // it is an active service, or a part that is an active mount
-	// hasEnded is set if the member has failed, or has been active and is not now. It is not set if a socket or similar
-	// unit starts the member on demand.
+	// hasEnded is set if the member has failed, has been active and is not now, or could not be started. It is not set if
+	// a socket or similar unit starts the member on demand.
 	hasEnded   bool
 	isStarting bool
 	isTask     bool // it is a starting oneshot service that will not remain active
@@ -45,12 +45,21 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 		name:       name,
 		isOwnPart:  isOwnPart,
 		isRunning:  isActive(u) && (ext == ".service" || ext == ".mount" && isOwnPart),
-		hasEnded:   (state == "failed" || awaitsRestart(u) || hasExited) && len(namesIn(p, "TriggeredBy")) == 0,
+		hasEnded:   (state == "failed" || awaitsRestart(u) || hasExited || ext == ".service" && hasNeverRun(p)) && len(namesIn(p, "TriggeredBy")) == 0,
 		isStarting: isJob(p["Job"]) && !isActive(u) && state != "deactivating",
 	}
 }
 
-// membersOf returns a unit's direct and indirect parts, and the other units that it starts or that are bound to it.
+// hasNeverRun reports whether a unit has never left the inactive state, although no condition has told systemd to skip it.
+// A unit whose dependency or assertion fails stays inactive, and is not marked as failed.
+func hasNeverRun(p map[string]any) bool {
+	checked, _ := p["ConditionTimestampMonotonic"].(uint64)
+	isSkipped := checked > 0 && p["ConditionResult"] == false
+	return p["ActiveState"] == "inactive" && p["InactiveExitTimestampMonotonic"] == uint64(0) && !isJob(p["Job"]) && !isSkipped
+}
+
+// membersOf returns a unit's direct and indirect parts, and its other workers that stop with it. A unit that keeps running
+// without it is merely a prerequisite, and says nothing about the resource.
 func (c *connection) membersOf(ctx context.Context, properties map[string]any, resources *resourceSet) ([]member, error) {
 	parts, err := c.allParts(ctx, properties)
 	if err != nil || len(parts) == 0 {
@@ -60,6 +69,9 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 	wanted := namesIn(properties, "Wants", "Requires")
 	_, err = walk(slices.Concat(parts, possibleWorkers(properties)), func(name string) ([]string, error) {
 		p, err := c.GetUnitPropertiesContext(ctx, name)
+		if !slices.Contains(parts, name) && !slices.Contains(dependentsOf(properties), name) && p["StopWhenUnneeded"] != true {
+			return nil, err
+		}
 		m := memberOf(name, p, slices.Contains(parts, name) && !resources.contains(p))
 		if err == nil && m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
 			var service map[string]any

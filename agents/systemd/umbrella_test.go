@@ -56,3 +56,24 @@ func TestUnitThatNeedsAStopIsReportedAsFailed(t *testing.T) {
 		})
 	}
 }
+
+func TestPartThatCouldNotStartHasEnded(t *testing.T) {
+	const never, once = uint64(0), uint64(1)
+	for name, c := range map[string]struct {
+		left, checked   uint64
+		condition, want bool
+	}{
+		"a dependency has failed": {left: never, checked: never, want: true},
+		"an assertion has failed": {left: never, checked: once, condition: true, want: true},
+		"a condition is not met":  {left: never, checked: once},
+		"a oneshot task has run":  {left: once, checked: once, condition: true},
+	} {
+		m := memberOf("db.service", map[string]any{
+			"ActiveState": "inactive", "InactiveExitTimestampMonotonic": c.left,
+			"ConditionTimestampMonotonic": c.checked, "ConditionResult": c.condition,
+		}, true)
+		if m.hasEnded != c.want {
+			t.Errorf("%s: hasEnded is %t", name, m.hasEnded)
+		}
+	}
+}
