@@ -62,7 +62,7 @@ func (l *machine) noteManaged(ids []string) {
 	if err != nil {
 		return
 	}
-	maintenance := l.isInMaintenance(c, l.uuid, l.name)
+	maintenance := l.isInMaintenance(c, l.uuid, l.name) || l.inheritsMaintenance()
 	for _, id := range ids {
 		conf := findConfigured(c, id)
 		l.history.SetManaged(id, !maintenance && conf != nil && conf.Is(status.Managed))
