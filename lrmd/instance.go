@@ -28,8 +28,9 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
-	// Reloaded holds the parameters of the last reload, which a stop must undo too. They can differ from those of the stop
-	// if the reload has failed, or if the stop was ordered before the reload ended.
+	// Reloaded holds other parameters that may be in effect, which a stop must undo too. They are those of the last reload,
+	// which may have failed or may have ended after the stop was ordered. They can also be those of a probe that could not tell
+	// which parameters are in effect; see [Op.PreferringRecordedParams].
 	Reloaded map[string]string `json:",omitempty"`
 	// Promoted is set if the resource may be promoted. That is the case from the end of a promotion, even a failed one,
 	// until an operation shows that the resource is unpromoted or stopped.
@@ -41,7 +42,8 @@ const keepsParams = "CRM_meta_keeps_parameters"
 
 // KeepingParams returns a copy of a probe whose result does not replace the parameters of the resource's [Instance].
 // A probe that finds a service does not show which parameters are in effect. Use this method if nobody can have
-// restarted the service since those parameters were recorded.
+// restarted the service since those parameters were recorded. If the probe finds the service, the executor reports the
+// result with those parameters.
 func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
@@ -49,7 +51,7 @@ const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
 // PreferringRecordedParams returns a copy of a probe that is repeated with the parameters of the resource's [Instance] even
 // if it finds the service. If both runs find it, the second one is reported, so the change of parameters still causes a
-// restart. Use this method if nobody has declared that the service runs with the new parameters.
+// restart, and the stop runs with both sets of parameters. Use this method if it is unknown which set is in effect.
 func (op Op) PreferringRecordedParams() Op { return op.withFlag(prefersRecorded) }
 
 // PrefersRecordedParams reports whether op was returned by [Op.PreferringRecordedParams].
@@ -64,6 +66,12 @@ func (op Op) withFlag(name string) Op {
 
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
+
+// IsKeptBy reports whether res is the result of a probe that has found the service, and that does not replace the
+// instance's parameters; see [Op.KeepingParams].
+func (i Instance) IsKeptBy(res Result) bool {
+	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
+}
 
 // Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.
 //
@@ -131,7 +139,7 @@ func (m Instances) Observe(res Result) {
 	done, i := res.Status == StatusDone, m.For(op)
 	switch {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
-	case res.ShowsActive() && op.Params[keepsParams] != "" && i.Agent == op.Agent && !i.Failed:
+	case i.IsKeptBy(res):
 	case res.ShowsActive():
 		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params), Reloaded: i.reloadedAfter(op)}
 	case res.Status == StatusPending:

@@ -214,12 +214,17 @@ func (j *Journal) End(s State) error { return errors.Join(j.Rewrite(s), j.Close(
 func (j *Journal) Grown() bool { return j.gap || j.appended > rewriteAfter && j.appended > 4*j.base }
 
 // Save records a change to the queue.
-func (j *Journal) Save(c queue.Change) error {
+func (j *Journal) Save(c queue.Change) error { return j.append(recordOf(c)) }
+
+func recordOf(c queue.Change) record {
 	rec := record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten, Disowned: c.Disowned}
 	if c.Blocked != "" {
 		rec.Blocked = []string{c.Blocked}
 	}
-	return j.append(rec)
+	if c.Instance != nil {
+		rec.Instances = []lrmd.Instance{*c.Instance}
+	}
+	return rec
 }
 
 // StartedFor records a process that was started for one run of an operation.

@@ -32,8 +32,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 				case queue.Start:
 					runs = append(runs, o.Run)
 				case queue.Save:
-					c := o.Change
-					b, err := json.Marshal(record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten})
+					b, err := json.Marshal(recordOf(o.Change))
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -51,7 +50,12 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"submit": func(t *rapid.T) {
 				k := key(t)
-				_, out, err := core.Submit(now, op(k.Resource, k.Action, k.Interval))
+				next := op(k.Resource, k.Action, k.Interval)
+				next.Params = map[string]string{"device": rapid.SampledFrom([]string{"old", "new"}).Draw(t, "device")}
+				if k.Action == "monitor" && k.Interval == 0 {
+					next = rapid.SampledFrom([]lrmd.Op{next, next.KeepingParams(), next.PreferringRecordedParams()}).Draw(t, "probe")
+				}
+				_, out, err := core.Submit(now, next)
 				if err != nil {
 					t.Skip(err)
 				}

@@ -99,7 +99,29 @@ func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 	return probe.PrefersRecordedParams() && res.ShowsActive() && res.ExitCode != outcome.FailedPromoted
 }
 
-// needsSecondStop reports whether a successful stop must be repeated with the parameters of the last reload.
+// noteProbedParams records the parameters with which a probe has found a service that may also run with its recorded
+// parameters. An administrator may have restarted the service while the cluster was away, so a stop must undo both sets.
+// The parameters of a failed reload take precedence.
+func (c *Core) noteProbedParams(res lrmd.Result) {
+	i := c.instances[res.Op.Resource]
+	hasFailedReload := i.Reloaded != nil && !maps.Equal(i.Reloaded, i.Params)
+	if needsComparison(res.Op, res) && !hasFailedReload {
+		i.Reloaded = lrmd.InstanceParams(res.Op.Params)
+		c.instances[i.Resource] = i
+		c.emit(Save{Change{Instance: &i}})
+	}
+}
+
+// withKeptParams gives the result of a probe the recorded parameters if those stay in effect. The scheduler compares the
+// result with the configuration, so a pending restart then does not depend on the memory of the controller.
+func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
+	if i := c.instances.For(res.Op); i.IsKeptBy(res) && res.ExitCode != outcome.FailedPromoted {
+		res.Op = i.Apply(res.Op)
+	}
+	return res
+}
+
+// needsSecondStop reports whether a successful stop must be repeated with other parameters; see [lrmd.Instance.Reloaded].
 func (c *Core) needsSecondStop(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "stop" || e.recurs() || e.firstRun != nil || !succeeded(res) {
 		return false
@@ -113,7 +135,7 @@ func succeeded(res lrmd.Result) bool {
 }
 
 // opToRun returns the operation to pass to the agent for e. A second probe gets the agent and parameters that the
-// resource was last active with, and a second stop gets the parameters of the last reload. The first run's duration
+// resource was last active with, and a second stop gets the other parameters that may be in effect. The first run's duration
 // is subtracted from the timeout of both.
 func (c *Core) opToRun(e *entry) lrmd.Op {
 	if e.firstRun == nil {
@@ -142,7 +164,7 @@ func (c *Core) chooseResult(e *entry, res lrmd.Result) lrmd.Result {
 	stop := *e.firstRun
 	stop.Ended, stop.Ran = res.Ended, stop.Ran+res.Ran
 	if !succeeded(res) {
-		stop.ExitReason = "the resource has stopped, but a second stop with the parameters of its last reload has failed: " +
+		stop.ExitReason = "the resource has stopped, but a second stop with the parameters of its last reload or probe has failed: " +
 			cmp.Or(res.ExitReason, res.ExitCode.Word())
 	}
 	return stop

@@ -189,6 +189,10 @@ func TestMarkedProbeKeepsParametersOfStart(t *testing.T) {
 			t.Errorf("%s: the instances are %+v", name, s.Instances)
 		}
 	}
+	// A restarted controller has only this result from which to record the parameters.
+	if results := c.Snapshot().Results; len(results) != 1 || results[0].Op.Params["device"] != "old" {
+		t.Errorf("the results are %+v", results)
+	}
 }
 
 func TestStopIsRepeatedWithParametersOfLastReload(t *testing.T) {

@@ -290,6 +290,7 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 		// Start the second run at once, in the concurrency slot that the first one has just freed, so
 		// that both finish within the operation's timeout.
 		e.firstRun = &res
+		c.noteProbedParams(res)
 		r.queue = slices.Insert(r.queue, 0, e)
 		c.start(now, r)
 		return c.takeOutputs()
@@ -314,7 +315,7 @@ func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 		e.phase = waiting
 		c.arm(e, now+e.op.Interval)
 	default:
-		res = resolveDegraded(c.checkProbe(c.chooseResult(e, res)))
+		res = resolveDegraded(c.checkProbe(c.withKeptParams(c.chooseResult(e, res))))
 		c.instances.Observe(res)
 		c.remember(e, res)
 		c.emit(Report{res})

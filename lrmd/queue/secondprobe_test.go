@@ -47,14 +47,33 @@ func TestProbeCanPreferRecordedParameters(t *testing.T) {
 		runToEnd(t, c, operation("start", "old"), 0)
 		c.Forget(0, "fs")
 		submit(t, c, operation("monitor", "new").PreferringRecordedParams())
-		second, ok := c.Finished(0, c.lastRun, lrmd.Result{ExitCode: tt.first})[0].(Start)
+		out := c.Finished(0, c.lastRun, lrmd.Result{ExitCode: tt.first})
+		second, ok := out[len(out)-1].(Start)
 		if !ok {
 			t.Fatalf("%s: the probe is not repeated", name)
 		}
-		out := c.Finished(0, second.Run, lrmd.Result{ExitCode: tt.second})
+		out = c.Finished(0, second.Run, lrmd.Result{ExitCode: tt.second})
 		got, want := out[len(out)-1].(Report).Result, lrmd.InstanceParams(operation("monitor", tt.want).Params)
 		if got.ExitCode != tt.first || !maps.Equal(lrmd.InstanceParams(got.Op.Params), want) || !maps.Equal(c.instances["fs"].Params, want) {
 			t.Errorf("%s: the result is %+v, and the record is %+v", name, got, c.instances["fs"])
+		}
+	}
+}
+
+// Either set of parameters may be in effect if both find the service, so a stop must undo both.
+func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
+	for second, isRepeated := range map[lrmd.ExitCode]bool{0: true, 7: false} {
+		c := New(DefaultConfig(1))
+		runToEnd(t, c, operation("start", "old"), 0)
+		c.Forget(0, "fs")
+		submit(t, c, operation("monitor", "new").PreferringRecordedParams())
+		c.Finished(0, c.lastRun, lrmd.Result{})
+		c.Finished(0, c.lastRun, lrmd.Result{ExitCode: second})
+		c = restarted(c.Left())
+		submit(t, c, c.instances["fs"].Apply(operation("stop", "")))
+		again, ok := c.Finished(0, c.lastRun, lrmd.Result{})[0].(Start)
+		if ok != isRepeated || ok && again.Op.Params["device"] != "new" {
+			t.Errorf("after a second probe with exit code %d, the second stop is %+v", second, again.Op)
 		}
 	}
 }

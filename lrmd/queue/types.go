@@ -79,6 +79,8 @@ type Change struct {
 	Forgotten string
 	// Disowned names a resource whose [lrmd.Instance] was marked as disowned.
 	Disowned string
+	// Instance replaces the record of its resource.
+	Instance *lrmd.Instance
 	// Blocked names a resource whose agent could not be killed.
 	Blocked string
 }
