@@ -101,7 +101,8 @@ func (l *Node) continueDeparture() {
 		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
 	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
-	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && (l.mayMissArrival() || l.mayMissManualStart())
+	hidesManualStart := !l.hasQuorum() && l.mayMissManualStart()
+	unseen := l.watchdog.armed > 0 && (hidesManualStart || !l.hasQuorum() && l.mayMissArrival())
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
 	if (needsWatchdog || needsSBD || l.awaitsPeerRetraction()) && l.hasQuorum() && l.Now.Mono < d.until {
@@ -115,7 +116,7 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: l.leavesResources()})
+	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: l.leavesResources() || hidesManualStart})
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t})
 	}

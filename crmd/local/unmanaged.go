@@ -70,10 +70,11 @@ func (l *Node) mayMissManualStart() bool {
 // is necessary if too few controllers remain. The nodes that have left would not learn that n has stopped
 // its stack, and disarmed its watchdog, while it ran an unmanaged resource.
 //
-// The record of an older release is left alone, because the remaining controllers would restore it.
+// A node that has been ordered to stop with active resources retracts its own record, but it may do so after this
+// controller has left. The record of an older release is left alone, because the remaining controllers would restore it.
 func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	stays := func(p *peer.Node) bool { return p.ID != l.Cfg.Self && !l.Record(p).Is(nodes.Stopping) }
-	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) {
+	if l.departure == nil || !l.requestsShutdown(l.uuid) || !n.Online() || !stays(n) && !l.Runs(n.UUID()) {
 		return false
 	}
 	votes, _ := l.votesOfControllers(n.ID, stays)

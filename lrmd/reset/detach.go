@@ -43,7 +43,7 @@ func (g *Guard) vacateIfDetached(ctx context.Context, s sbd.Settings) {
 	if _, err := os.Stat(g.Paths.Abs(detachedFile)); err != nil || reliedOn {
 		return
 	}
-	g.Log.Info("freeing this node's SBD slots, because resources stay active and nothing will read a poison pill")
+	g.Log.Info("freeing this node's SBD slots, because resources may stay active and nothing will read a poison pill")
 	if err := disks.Vacate(ctx, g.Clock, s.Devices, s.Node); err != nil {
 		g.Log.Error("cannot free an SBD slot, so a poison pill may count as delivered; "+
 			"start the cluster on this node before you end maintenance",
