@@ -144,7 +144,8 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 		return out
 	}
 	if r := c.findRequest(req.ID); r != nil {
-		r.dropped = "" // The requester is waiting again.
+		r.dropped = ""                                  // The requester is waiting again.
+		r.Timeout, r.NoDelay = req.Timeout, req.NoDelay // An adopted request lacks these settings.
 		return out
 	}
 	if c.log.isInTransit(req.ID) {
