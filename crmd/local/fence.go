@@ -192,12 +192,13 @@ func (l *Node) RecheckFence(a step.RunFence) error {
 	return l.checkKeyOfRun(a)
 }
 
-// whyReconfigured returns a reason to cancel a fencing if its device was changed, stopped or deleted after the DC
-// sent the order. Otherwise it returns "". With outdated parameters, the device could switch off the wrong machine
-// and report success.
+// whyReconfigured returns a reason to cancel a fencing if its device was changed, stopped, deleted or banned from this
+// node after the DC sent the order. Otherwise it returns "". With outdated parameters, the device could switch off the
+// wrong machine and report success.
 func (l *Node) whyReconfigured(a step.RunFence) string {
 	isSame := func(d fencing.Device) bool {
-		return d.ID == a.Device.ID && d.Agent == a.Device.Agent && maps.Equal(d.Params, a.Device.Params)
+		isNewlyBanned := d.Banned[l.name] && !a.Device.Banned[l.name]
+		return d.ID == a.Device.ID && d.Agent == a.Device.Agent && maps.Equal(d.Params, a.Device.Params) && !isNewlyBanned
 	}
 	if a.Run.Action == "on" || l.Root == nil || slices.ContainsFunc(l.Devices(l.Cfg.Name), isSame) {
 		return ""
