@@ -33,6 +33,7 @@ func runVersionScenarios(t *testing.T, scenarios map[string][]remoteStep) {
 			for _, step := range steps {
 				step(c)
 			}
+			c.awaitIdle(1)
 			if holders := c.activeNodes(); len(holders) != 1 {
 				t.Errorf("the service runs on %v", holders)
 			}

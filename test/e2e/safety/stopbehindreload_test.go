@@ -52,15 +52,14 @@ esac`)
 
 // Fencing is disabled, and a network outage takes quorum from all nodes while a successful reload adds the item b. Node3
 // queues a stop behind the reload, and that stop must deactivate the new item too. In the control, the network fails after
-// the reload has ended. The service starts again only after node3 has stopped it.
+// the reload has ended. The service then starts on node1.
 func TestStopAfterQuorumLossUndoesRunningReload(t *testing.T) {
 	withControl(t, func(t *testing.T, overlaps bool) {
 		c := clusterWithReloadableList(t, "a", `case "$1 $node" in
 "reload-agent node3") `+awaitResume+` ;;
 "stop node3") sleep 2; touch stopped ;;
 esac`)
-		c.loadConfig(1, "op_defaults timeout=60s\nproperty stonith-enabled=false\n"+
-			"rsc_defaults resource-stickiness=100\nlocation home shares 5: node3")
+		c.loadConfig(1, "op_defaults timeout=60s\nproperty stonith-enabled=false")
 		c.awaitIdle(1)
 		c.run(1, "crm_resource -r shares -p items -v a,b")
 		c.awaitCreation("b-node3")
@@ -72,6 +71,7 @@ esac`)
 		c.pause(2 * time.Second)
 		c.write("resume", 0o644, "")
 		c.awaitCreation("stopped")
+		c.run(3, "crm_standby -N node3 -l reboot -v on")
 		c.mergeAll()
 		c.awaitCreation("b-node1")
 		c.awaitIdle(1)
