@@ -99,7 +99,8 @@ NODE_SAFETY_TESTS = \
 	TestLateUnitKeepsOtherUnitsInOrderAtPoweroff TestPoweroffKeepsOrderAfterDaemonFailedAtStart \
 	TestStackStopDoesNotBlockQueuedStart TestReexecDoesNotFailServiceClass TestCrashLoopIsNoticed \
 	TestUnitThatRequiresCorosyncStopsInOrder TestUnitsKeepTheirOrderAfterStackRestarts TestLossOfOnlyPartIsNoticed TestOptionalPartDoesNotFailStart \
-	TestUmbrellaUnitFailsIfItsOnlyPartCannotStart TestDeathOfOnlyPartIsNoticedBesidePrerequisite
+	TestUmbrellaUnitFailsIfItsOnlyPartCannotStart TestDeathOfOnlyPartIsNoticedBesidePrerequisite \
+	TestUmbrellaUnitFailsIfItsMountCannotStart TestHealthyUmbrellaUnitStarts
 suite-safety: build
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v -parallel 4 ./test/e2e/safety
 	QUORATE_SAFETY='$(CURDIR)/$(BIN)' $(LONG_TEST) -v ./test/e2e -run "$$(echo $(NODE_SAFETY_TESTS) | tr ' ' '|')"

@@ -25,7 +25,7 @@ func isUmbrella(name string, u unit) bool {
 type member struct {
 	name      string
 	isOwnPart bool // it is a part, and not a resource itself
-	isWanted  bool // the resource's unit or another part starts it
+	isWanted  bool // the resource's unit starts it, directly or through other parts
 	isRunning bool // it is an active service, or a part that is an active mount
 	// hasEnded is set if the member has failed, has been active and is not now, or could not be started. It is not set if
 	// a socket or similar unit starts the member on demand.
@@ -40,12 +40,14 @@ func memberOf(name string, p map[string]any, isOwnPart bool) member {
 	sub, _ := p["SubState"].(string)
 	activated, _ := p["ActiveEnterTimestampMonotonic"].(uint64)
 	u, ext := unit{active: state, sub: sub}, filepath.Ext(name)
-	hasExited := ext == ".service" && state == "inactive" && activated > 0 && p["ConditionResult"] == true
+	doesWork := ext == ".service" || ext == ".mount" && isOwnPart
+	hasExited := state == "inactive" && activated > 0 && p["ConditionResult"] == true
+	isDown := state == "failed" || awaitsRestart(u) || doesWork && (hasExited || hasNeverRun(p))
 	return member{
 		name:       name,
 		isOwnPart:  isOwnPart,
-		isRunning:  isActive(u) && (ext == ".service" || ext == ".mount" && isOwnPart),
-		hasEnded:   (state == "failed" || awaitsRestart(u) || hasExited || ext == ".service" && hasNeverRun(p)) && len(namesIn(p, "TriggeredBy")) == 0,
+		isRunning:  isActive(u) && doesWork,
+		hasEnded:   isDown && len(namesIn(p, "TriggeredBy")) == 0,
 		isStarting: isJob(p["Job"]) && !isActive(u) && state != "deactivating",
 	}
 }
@@ -65,25 +67,32 @@ func (c *connection) membersOf(ctx context.Context, properties map[string]any, r
 	if err != nil || len(parts) == 0 {
 		return nil, err
 	}
+	dependents, err := c.allDependents(ctx, properties, resources)
+	if err != nil {
+		return nil, err
+	}
 	var members []member
-	wanted := namesIn(properties, "Wants", "Requires")
+	starts := map[string][]string{} // the units that each part starts
 	_, err = walk(slices.Concat(parts, possibleWorkers(properties)), func(name string) ([]string, error) {
 		p, err := c.GetUnitPropertiesContext(ctx, name)
-		if !slices.Contains(parts, name) && !slices.Contains(dependentsOf(properties), name) && p["StopWhenUnneeded"] != true {
+		isPart := slices.Contains(parts, name)
+		isDependent := slices.ContainsFunc(dependents, func(d dependent) bool { return d.name == name })
+		if err != nil || !isPart && !isDependent && p["StopWhenUnneeded"] != true {
 			return nil, err
 		}
-		m := memberOf(name, p, slices.Contains(parts, name) && !resources.contains(p))
-		if err == nil && m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
+		m := memberOf(name, p, isPart && !resources.contains(p))
+		if m.isOwnPart && m.isStarting && filepath.Ext(name) == ".service" {
 			var service map[string]any
 			service, err = c.GetUnitTypePropertiesContext(ctx, name, "Service")
 			m.isTask = service["Type"] == "oneshot" && service["RemainAfterExit"] == false
 		}
 		if m.isOwnPart {
-			wanted = append(wanted, namesIn(p, "Wants", "Requires")...)
+			starts[name] = namesIn(p, "Wants", "Requires")
 		}
 		members = append(members, m)
 		return nil, err
 	})
+	wanted, _ := walk(namesIn(properties, "Wants", "Requires"), func(name string) ([]string, error) { return starts[name], nil })
 	for i := range members {
 		members[i].isWanted = slices.Contains(wanted, members[i].name)
 	}
