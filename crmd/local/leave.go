@@ -101,8 +101,7 @@ func (l *Node) continueDeparture() {
 		d.until = d.began + l.Timeouts.Reform() + retractionTimeout
 	}
 	// Without quorum, the other nodes do not see this exit and keep relying on the watchdog.
-	hidesManualStart := !l.hasQuorum() && l.mayMissManualStart()
-	unseen := l.watchdog.armed > 0 && (hidesManualStart || !l.hasQuorum() && l.mayMissArrival())
+	unseen := !l.hasQuorum() && l.watchdog.armed > 0 && (l.mayMissArrival() || l.mayMissManualStart())
 	needsWatchdog := (l.leavesResources() || unseen) && l.isReliedOn(byWatchdog)
 	needsSBD := l.leavesResources() && l.isReliedOn(bySBD)
 	if (needsWatchdog || needsSBD || l.awaitsPeerRetraction()) && l.hasQuorum() && l.Now.Mono < d.until {
@@ -116,7 +115,9 @@ func (l *Node) continueDeparture() {
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil
 	l.Input(fsa.InStop, d.why)
-	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: l.leavesResources() || hidesManualStart})
+	// A service may have been started here by hand, so an unread poison pill must not count as a fencing.
+	detached := l.leavesResources() || l.unmanaged.recent && l.mayExitUnseen()
+	l.Emit(step.LeaveGroup{Why: d.why, Err: d.err, Disarm: disarm, KeepSBD: needsSBD, Detached: detached})
 	for _, t := range l.shutdown {
 		l.Emit(step.Reply{Token: t})
 	}
@@ -131,8 +132,12 @@ func (l *Node) continueDeparture() {
 // The result is false if this controller has never held a watchdog lease. It has then never been in a ring with
 // quorum, so no migration to this node can have been planned.
 func (l *Node) mayMissArrivalWithSBD() bool {
-	unseen := !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
-	return l.watchdog.resourcesMigrate && l.lease.until > 0 && unseen && l.usesSBDFencing() && l.isReliedOn(bySBD)
+	return l.watchdog.resourcesMigrate && l.lease.until > 0 && l.mayExitUnseen() && l.usesSBDFencing() && l.isReliedOn(bySBD)
+}
+
+// mayExitUnseen reports whether another partition could miss this controller's exit, and then fence this node with SBD.
+func (l *Node) mayExitUnseen() bool {
+	return !l.hasQuorum() || l.mayHaveSBDRival() && slices.ContainsFunc(l.possibleRivals(), l.hasJoined)
 }
 
 // hasOutlastedPeers reports whether this is one of the last nodes of a cluster that is being stopped cleanly, one

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"os"
+	"testing"
+	"time"
+)
+
+// moveServiceByHandAndIsolateNode1 moves the service to the idle node1 in maintenance mode, and cuts that node off.
+func (c *sbdCluster) moveServiceByHandAndIsolateNode1(size int) {
+	c.loadConfig(2, "location device sbd inf: node2")
+	c.awaitIdle(2)
+	c.run(2, "crm -w maintenance on")
+	c.check(os.Rename(c.path("active-"+name(size)), c.path("active-node1")))
+	c.cutOffFromPeers(1)
+	if size == 2 {
+		c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      1")
+	} else {
+		c.awaitOutput(1, "crm_mon -1", "WITHOUT quorum")
+	}
+	c.awaitOutput(2, "crm_mon -1", "UNCLEAN")
+}
+
+// endMaintenanceWithoutNode1 refreshes the service, ends the maintenance, and checks that the service runs only once.
+func (c *sbdCluster) endMaintenanceWithoutNode1(size int) {
+	out, err := c.try(2, "crm resource refresh svc")
+	c.t.Logf("refresh: %s (error: %v)", out, err)
+	c.t.Log("slots: ", c.run(2, "sbd -d "+c.path("a")+" list"))
+	c.run(2, "crm maintenance off")
+	defer func() { c.t.Log(c.run(2, "stonith_admin --history node1")) }()
+	c.checkOneInstanceWithWatchdogs(size, 20*time.Second)
+}
+
+// In a two_node cluster, a node that is cut off keeps its quorum. If its stack is then stopped in maintenance mode, a
+// poison pill must not count as delivered. In the control, the stack keeps running.
+func TestIdleSBDNodeOfTwoIsNotFencedByAnUnreadPill(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, stopsStack bool) {
+		c := newSBDCluster(t, bin, 2, []string{"a"})
+		c.moveServiceByHandAndIsolateNode1(2)
+		if stopsStack {
+			c.stopPacemaker(1)
+		}
+		c.endMaintenanceWithoutNode1(2)
+	})
+}
+
+// The cluster once used watchdog fencing, so its watchdog records are retracted. An idle node that is cut off must still
+// free its SBD slots when its stack is stopped in maintenance mode.
+func TestIdleSBDNodeFreesItsSlotsAfterWatchdogFencingWasTurnedOff(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, usedWatchdogs bool) {
+		c := newSBDCluster(t, bin, 3, []string{"a"})
+		if usedWatchdogs {
+			c.run(1, "crm_attribute -n stonith-watchdog-timeout -v 10s")
+			c.awaitWatchdogRecords(1, 2, 3)
+			c.run(1, "crm_attribute -n stonith-watchdog-timeout -v 0")
+			c.awaitOutput(1, "crm_attribute -G -q -n self-fence-watchdog -N node1", "false")
+		}
+		c.moveServiceByHandAndIsolateNode1(3)
+		c.stopPacemaker(1)
+		c.endMaintenanceWithoutNode1(3)
+	})
+}
