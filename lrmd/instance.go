@@ -28,10 +28,12 @@ type Instance struct {
 	// resource then no longer counts as active. Its parameters are kept only for a stop or demotion that had
 	// already been ordered.
 	Disowned bool
-	// Reloaded holds other parameters that may be in effect, which a stop must undo too. They are those of the last reload,
-	// which may have failed or may have ended after the stop was ordered. They can also be those of a probe that could not tell
-	// which parameters are in effect; see [Op.PreferringRecordedParams].
+	// Reloaded holds the parameters of the last reload, which a stop must undo too. They can differ from those of the stop
+	// if the reload has failed, or if the stop was ordered before the reload ended.
 	Reloaded map[string]string `json:",omitempty"`
+	// Probed holds the parameters of the last probe if it could not tell whether they or Params are in effect; see
+	// [Op.PreferringRecordedParams]. A stop must undo them too.
+	Probed map[string]string `json:",omitempty"`
 	// Promoted is set if the resource may be promoted. That is the case from the end of a promotion, even a failed one,
 	// until an operation shows that the resource is unpromoted or stopped.
 	Promoted bool `json:",omitempty"`
@@ -66,6 +68,17 @@ func (op Op) withFlag(name string) Op {
 
 // Known reports whether the instance's agent and parameters are known.
 func (i Instance) Known() bool { return i.Agent != Agent{} }
+
+// OtherParams returns the parameters that may be in effect besides those of a stop, or nil if there are none. Those of a
+// reload take precedence, because a stop is repeated only once.
+func (i Instance) OtherParams(stop Op) map[string]string {
+	for _, params := range []map[string]string{i.Reloaded, i.Probed} {
+		if params != nil && !maps.Equal(params, InstanceParams(stop.Params)) {
+			return params
+		}
+	}
+	return nil
+}
 
 // IsKeptBy reports whether res is the result of a probe that has found the service, and that does not replace the
 // instance's parameters; see [Op.KeepingParams].
@@ -141,7 +154,11 @@ func (m Instances) Observe(res Result) {
 	case op.Interval > 0, op.Action == "notify", res.Status == StatusCancelled:
 	case i.IsKeptBy(res):
 	case res.ShowsActive():
-		m[op.Resource] = Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params), Reloaded: i.reloadedAfter(op)}
+		found := Instance{Resource: op.Resource, Agent: op.Agent, Params: InstanceParams(op.Params), Reloaded: i.reloadedAfter(op)}
+		if op.PrefersRecordedParams() {
+			found.Probed = i.Probed
+		}
+		m[op.Resource] = found
 	case res.Status == StatusPending:
 	case showsStopped(res):
 		delete(m, op.Resource)

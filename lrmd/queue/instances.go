@@ -101,12 +101,9 @@ func needsComparison(probe lrmd.Op, res lrmd.Result) bool {
 
 // noteProbedParams records the parameters with which a probe has found a service that may also run with its recorded
 // parameters. An administrator may have restarted the service while the cluster was away, so a stop must undo both sets.
-// The parameters of a failed reload take precedence.
 func (c *Core) noteProbedParams(res lrmd.Result) {
-	i := c.instances[res.Op.Resource]
-	hasFailedReload := i.Reloaded != nil && !maps.Equal(i.Reloaded, i.Params)
-	if needsComparison(res.Op, res) && !hasFailedReload {
-		i.Reloaded = lrmd.InstanceParams(res.Op.Params)
+	if i := c.instances[res.Op.Resource]; needsComparison(res.Op, res) {
+		i.Probed = lrmd.InstanceParams(res.Op.Params)
 		c.instances[i.Resource] = i
 		c.emit(Save{Change{Instance: &i}})
 	}
@@ -121,13 +118,12 @@ func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// needsSecondStop reports whether a successful stop must be repeated with other parameters; see [lrmd.Instance.Reloaded].
+// needsSecondStop reports whether a successful stop must be repeated with other parameters; see [lrmd.Instance.OtherParams].
 func (c *Core) needsSecondStop(e *entry, res lrmd.Result) bool {
 	if e.op.Action != "stop" || e.recurs() || e.firstRun != nil || !succeeded(res) {
 		return false
 	}
-	reloaded := c.instances[e.op.Resource].Reloaded
-	return reloaded != nil && !maps.Equal(reloaded, lrmd.InstanceParams(e.op.Params))
+	return c.instances[e.op.Resource].OtherParams(e.op) != nil
 }
 
 func succeeded(res lrmd.Result) bool {
@@ -143,7 +139,7 @@ func (c *Core) opToRun(e *entry) lrmd.Op {
 	}
 	i := c.instances[e.op.Resource]
 	if e.op.Action == "stop" {
-		i.Params = i.Reloaded
+		i.Params = i.OtherParams(e.op)
 	}
 	op := i.Apply(e.op)
 	op.Timeout = max(op.Timeout-e.firstRun.Ran, min(op.Timeout, minSecondRun))

@@ -77,3 +77,24 @@ func TestStopUndoesBothParameterSetsOfAmbiguousProbe(t *testing.T) {
 		}
 	}
 }
+
+// Each probe replaces what an earlier one has recorded. An ordinary probe declares which parameters are in effect.
+func TestLaterProbeReplacesParametersOfAmbiguousProbe(t *testing.T) {
+	c := New(DefaultConfig(1))
+	runToEnd(t, c, operation("start", "old"), 0)
+	otherDevice := func() string { return c.instances["fs"].OtherParams(operation("stop", "old"))["device"] }
+	for _, device := range []string{"new", "newer"} {
+		c.Forget(0, "fs")
+		submit(t, c, operation("monitor", device).PreferringRecordedParams())
+		c.Finished(0, c.lastRun, lrmd.Result{})
+		c.Finished(0, c.lastRun, lrmd.Result{})
+		if got := otherDevice(); got != device {
+			t.Errorf("a second stop would get the device %q, want %q", got, device)
+		}
+	}
+	c.Forget(0, "fs")
+	runToEnd(t, c, operation("monitor", "old"), 0)
+	if got := otherDevice(); got != "" {
+		t.Errorf("after an ordinary probe, a second stop would get the device %q", got)
+	}
+}

@@ -443,7 +443,9 @@ type Instance struct {
 	// The parameters of the last reload, which a stop must undo too.
 	Reloaded map[string]string `protobuf:"bytes,6,rep,name=reloaded,proto3" json:"reloaded,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Set if the resource may be promoted.
-	Promoted      bool `protobuf:"varint,7,opt,name=promoted,proto3" json:"promoted,omitempty"`
+	Promoted bool `protobuf:"varint,7,opt,name=promoted,proto3" json:"promoted,omitempty"`
+	// The parameters of a probe that could not tell which parameters are in effect. A stop must undo them too.
+	Probed        map[string]string `protobuf:"bytes,8,rep,name=probed,proto3" json:"probed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -525,6 +527,13 @@ func (x *Instance) GetPromoted() bool {
 		return x.Promoted
 	}
 	return false
+}
+
+func (x *Instance) GetProbed() map[string]string {
+	if x != nil {
+		return x.Probed
+	}
+	return nil
 }
 
 // ExecuteRequest holds the operation to queue.
@@ -1842,7 +1851,7 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\trecurring\x18\x03 \x03(\v2\v.lrmd.v1.OpR\trecurring\x12(\n" +
 	"\tin_flight\x18\x04 \x03(\v2\v.lrmd.v1.OpR\binFlight\x12\x16\n" +
 	"\x06strays\x18\x05 \x03(\tR\x06strays\x12/\n" +
-	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\x88\x03\n" +
+	"\tinstances\x18\x06 \x03(\v2\x11.lrmd.v1.InstanceR\tinstances\"\xfa\x03\n" +
 	"\bInstance\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12$\n" +
 	"\x05agent\x18\x02 \x01(\v2\x0e.lrmd.v1.AgentR\x05agent\x125\n" +
@@ -1850,11 +1859,15 @@ const file_lrmd_v1_lrmd_proto_rawDesc = "" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
 	"\bdisowned\x18\x05 \x01(\bR\bdisowned\x12;\n" +
 	"\breloaded\x18\x06 \x03(\v2\x1f.lrmd.v1.Instance.ReloadedEntryR\breloaded\x12\x1a\n" +
-	"\bpromoted\x18\a \x01(\bR\bpromoted\x1a9\n" +
+	"\bpromoted\x18\a \x01(\bR\bpromoted\x125\n" +
+	"\x06probed\x18\b \x03(\v2\x1d.lrmd.v1.Instance.ProbedEntryR\x06probed\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
 	"\rReloadedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
+	"\vProbedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"-\n" +
 	"\x0eExecuteRequest\x12\x1b\n" +
@@ -1957,7 +1970,7 @@ func file_lrmd_v1_lrmd_proto_rawDescGZIP() []byte {
 	return file_lrmd_v1_lrmd_proto_rawDescData
 }
 
-var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_lrmd_v1_lrmd_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	(*Agent)(nil),                 // 0: lrmd.v1.Agent
 	(*Op)(nil),                    // 1: lrmd.v1.Op
@@ -1991,22 +2004,23 @@ var file_lrmd_v1_lrmd_proto_goTypes = []any{
 	nil,                           // 29: lrmd.v1.Op.ParamsEntry
 	nil,                           // 30: lrmd.v1.Instance.ParamsEntry
 	nil,                           // 31: lrmd.v1.Instance.ReloadedEntry
-	nil,                           // 32: lrmd.v1.FenceRequest.ParamsEntry
-	nil,                           // 33: lrmd.v1.AlertRequest.EnvEntry
-	(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 35: google.protobuf.Timestamp
+	nil,                           // 32: lrmd.v1.Instance.ProbedEntry
+	nil,                           // 33: lrmd.v1.FenceRequest.ParamsEntry
+	nil,                           // 34: lrmd.v1.AlertRequest.EnvEntry
+	(*durationpb.Duration)(nil),   // 35: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
 }
 var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 0: lrmd.v1.Op.agent:type_name -> lrmd.v1.Agent
-	34, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
-	34, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
-	34, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
+	35, // 1: lrmd.v1.Op.interval:type_name -> google.protobuf.Duration
+	35, // 2: lrmd.v1.Op.timeout:type_name -> google.protobuf.Duration
+	35, // 3: lrmd.v1.Op.start_delay:type_name -> google.protobuf.Duration
 	29, // 4: lrmd.v1.Op.params:type_name -> lrmd.v1.Op.ParamsEntry
 	1,  // 5: lrmd.v1.Result.op:type_name -> lrmd.v1.Op
-	35, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
-	35, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
-	34, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
-	34, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
+	36, // 6: lrmd.v1.Result.started:type_name -> google.protobuf.Timestamp
+	36, // 7: lrmd.v1.Result.ended:type_name -> google.protobuf.Timestamp
+	35, // 8: lrmd.v1.Result.queued:type_name -> google.protobuf.Duration
+	35, // 9: lrmd.v1.Result.ran:type_name -> google.protobuf.Duration
 	2,  // 10: lrmd.v1.Snapshot.results:type_name -> lrmd.v1.Result
 	1,  // 11: lrmd.v1.Snapshot.recurring:type_name -> lrmd.v1.Op
 	1,  // 12: lrmd.v1.Snapshot.in_flight:type_name -> lrmd.v1.Op
@@ -2014,50 +2028,51 @@ var file_lrmd_v1_lrmd_proto_depIdxs = []int32{
 	0,  // 14: lrmd.v1.Instance.agent:type_name -> lrmd.v1.Agent
 	30, // 15: lrmd.v1.Instance.params:type_name -> lrmd.v1.Instance.ParamsEntry
 	31, // 16: lrmd.v1.Instance.reloaded:type_name -> lrmd.v1.Instance.ReloadedEntry
-	1,  // 17: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
-	34, // 18: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
-	3,  // 19: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
-	2,  // 20: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
-	0,  // 21: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
-	32, // 22: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
-	34, // 23: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
-	34, // 24: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
-	33, // 25: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
-	34, // 26: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
-	34, // 27: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
-	34, // 28: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
-	34, // 29: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
-	5,  // 30: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
-	7,  // 31: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
-	9,  // 32: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
-	11, // 33: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
-	13, // 34: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
-	15, // 35: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
-	16, // 36: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
-	17, // 37: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
-	19, // 38: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
-	21, // 39: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
-	23, // 40: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
-	25, // 41: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
-	27, // 42: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
-	6,  // 43: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
-	8,  // 44: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
-	10, // 45: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
-	12, // 46: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
-	14, // 47: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
-	18, // 48: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
-	18, // 49: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
-	18, // 50: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
-	20, // 51: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
-	22, // 52: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
-	24, // 53: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
-	26, // 54: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
-	28, // 55: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
-	43, // [43:56] is the sub-list for method output_type
-	30, // [30:43] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	32, // 17: lrmd.v1.Instance.probed:type_name -> lrmd.v1.Instance.ProbedEntry
+	1,  // 18: lrmd.v1.ExecuteRequest.op:type_name -> lrmd.v1.Op
+	35, // 19: lrmd.v1.CancelRequest.interval:type_name -> google.protobuf.Duration
+	3,  // 20: lrmd.v1.WatchResponse.snapshot:type_name -> lrmd.v1.Snapshot
+	2,  // 21: lrmd.v1.WatchResponse.result:type_name -> lrmd.v1.Result
+	0,  // 22: lrmd.v1.MetadataRequest.agent:type_name -> lrmd.v1.Agent
+	33, // 23: lrmd.v1.FenceRequest.params:type_name -> lrmd.v1.FenceRequest.ParamsEntry
+	35, // 24: lrmd.v1.FenceRequest.timeout:type_name -> google.protobuf.Duration
+	35, // 25: lrmd.v1.FenceRequest.deadline:type_name -> google.protobuf.Duration
+	34, // 26: lrmd.v1.AlertRequest.env:type_name -> lrmd.v1.AlertRequest.EnvEntry
+	35, // 27: lrmd.v1.AlertRequest.timeout:type_name -> google.protobuf.Duration
+	35, // 28: lrmd.v1.FeedRequest.timeout:type_name -> google.protobuf.Duration
+	35, // 29: lrmd.v1.FeedRequest.deadline:type_name -> google.protobuf.Duration
+	35, // 30: lrmd.v1.VouchRequest.deadline:type_name -> google.protobuf.Duration
+	5,  // 31: lrmd.v1.Executor.Execute:input_type -> lrmd.v1.ExecuteRequest
+	7,  // 32: lrmd.v1.Executor.Cancel:input_type -> lrmd.v1.CancelRequest
+	9,  // 33: lrmd.v1.Executor.Forget:input_type -> lrmd.v1.ForgetRequest
+	11, // 34: lrmd.v1.Executor.Watch:input_type -> lrmd.v1.WatchRequest
+	13, // 35: lrmd.v1.Executor.Metadata:input_type -> lrmd.v1.MetadataRequest
+	15, // 36: lrmd.v1.Executor.Agents:input_type -> lrmd.v1.AgentsRequest
+	16, // 37: lrmd.v1.Executor.Providers:input_type -> lrmd.v1.ProvidersRequest
+	17, // 38: lrmd.v1.Executor.Classes:input_type -> lrmd.v1.ClassesRequest
+	19, // 39: lrmd.v1.Executor.Fence:input_type -> lrmd.v1.FenceRequest
+	21, // 40: lrmd.v1.Executor.Reset:input_type -> lrmd.v1.ResetRequest
+	23, // 41: lrmd.v1.Executor.Alert:input_type -> lrmd.v1.AlertRequest
+	25, // 42: lrmd.v1.Executor.Feed:input_type -> lrmd.v1.FeedRequest
+	27, // 43: lrmd.v1.Executor.Vouch:input_type -> lrmd.v1.VouchRequest
+	6,  // 44: lrmd.v1.Executor.Execute:output_type -> lrmd.v1.ExecuteResponse
+	8,  // 45: lrmd.v1.Executor.Cancel:output_type -> lrmd.v1.CancelResponse
+	10, // 46: lrmd.v1.Executor.Forget:output_type -> lrmd.v1.ForgetResponse
+	12, // 47: lrmd.v1.Executor.Watch:output_type -> lrmd.v1.WatchResponse
+	14, // 48: lrmd.v1.Executor.Metadata:output_type -> lrmd.v1.MetadataResponse
+	18, // 49: lrmd.v1.Executor.Agents:output_type -> lrmd.v1.NamesResponse
+	18, // 50: lrmd.v1.Executor.Providers:output_type -> lrmd.v1.NamesResponse
+	18, // 51: lrmd.v1.Executor.Classes:output_type -> lrmd.v1.NamesResponse
+	20, // 52: lrmd.v1.Executor.Fence:output_type -> lrmd.v1.FenceResponse
+	22, // 53: lrmd.v1.Executor.Reset:output_type -> lrmd.v1.ResetResponse
+	24, // 54: lrmd.v1.Executor.Alert:output_type -> lrmd.v1.AlertResponse
+	26, // 55: lrmd.v1.Executor.Feed:output_type -> lrmd.v1.FeedResponse
+	28, // 56: lrmd.v1.Executor.Vouch:output_type -> lrmd.v1.VouchResponse
+	44, // [44:57] is the sub-list for method output_type
+	31, // [31:44] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_lrmd_v1_lrmd_proto_init() }
@@ -2075,7 +2090,7 @@ func file_lrmd_v1_lrmd_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_lrmd_v1_lrmd_proto_rawDesc), len(file_lrmd_v1_lrmd_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+)
+
+// A guest node inherits maintenance from its host. An administrator restarts a service in the guest by hand with one more
+// item, and refreshes all resources, which also erases the history of the container. The next stop must get the new
+// parameters.
+func TestRefreshOfAllResourcesDeclaresNewParametersInGuest(t *testing.T) {
+	for title, refresh := range map[string]string{
+		"control":       "crm_resource --refresh -r shares",
+		"all resources": "crm_resource --refresh",
+	} {
+		t.Run(title, func(t *testing.T) {
+			c := newRemoteRollbackCluster(t, "guest")
+			c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
+			c.loadConfig(1, "primitive shares ocf:test:list params items=a op monitor interval=2s\nlocation place shares 100: node4")
+			c.awaitCreation("a-node4")
+			c.awaitIdle(1)
+			c.run(1, "crm -w node maintenance node1")
+			c.run(1, "crm_resource -r shares -p items -v a,b")
+			c.write("b-node4", 0o644, "") // This is the restart by hand.
+			c.run(1, refresh)
+			c.awaitIdle(1)
+			c.loadConfig(1, "location place shares 100: node2")
+			c.run(1, "crm node ready node1")
+			c.awaitCreation("b-node2")
+			c.awaitIdle(1)
+			if c.hasFile("b-node4") {
+				t.Errorf("the item b is active on node2 and node4:\n%s", c.read("list.log"))
+			}
+		})
+	}
+}
+
+// The administrator refreshes the container first, and the service while the container's probe is still running. The guest
+// is still in maintenance, so the next stop must get the new parameters.
+func TestRefreshDuringProbeOfContainerDeclaresNewParametersInGuest(t *testing.T) {
+	c := newRemoteRollbackCluster(t, "guest")
+	c.write("ocf/test/list", 0o755, strings.ReplaceAll(listAgent, "@DIR@", c.dir))
+	gated := strings.ReplaceAll(c.withProbeGate(strings.ReplaceAll(machineAgent, "@BIN@", c.bin)), "monitor0node3", "monitor0node1")
+	c.write("ocf/test/machine", 0o755, gated)
+	c.loadConfig(1, "primitive shares ocf:test:list params items=a op monitor interval=2s\nlocation place shares 100: node4")
+	c.awaitCreation("a-node4")
+	c.awaitIdle(1)
+	c.run(1, "crm -w node maintenance node1")
+	c.run(1, "crm_resource -r shares -p items -v a,b")
+	c.write("b-node4", 0o644, "") // This is the restart by hand.
+	c.write("hold-probe", 0o644, "")
+	c.run(1, "crm_resource --refresh -r vm")
+	c.awaitCreation("probe-held")
+	t.Log(c.run(1, "crm_resource --refresh -r shares"))
+	c.write("release-probe", 0o644, "")
+	c.awaitIdle(1)
+	c.loadConfig(1, "location place shares 100: node2")
+	c.run(1, "crm node ready node1")
+	c.awaitCreation("b-node2")
+	c.awaitIdle(1)
+	if c.hasFile("b-node4") {
+		t.Errorf("the item b is active on node2 and node4:\n%s", c.read("list.log"))
+	}
+}
