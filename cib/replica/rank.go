@@ -324,7 +324,7 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 			continue
 		}
 		if other.Promised.compare(merged.Promised) > 0 {
-			merged.Promised = other.Promised
+			merged.Promised, merged.NextVoters = other.Promised, other.NextVoters
 		}
 		if other.Term.compare(merged.Term) > 0 {
 			merged.Term, merged.Voters = other.Term, other.Voters

@@ -90,7 +90,11 @@ type record struct {
 	// Voters is the list of configured nodes at the time when a majority last established an
 	// election [term]. It may contain [unnamedNode].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Voter is set if this replica has stored the document during a [term] that a majority established.
+	// NextVoters is the node list of the promised major term, if it differs from Voters and the term is not known to be
+	// established. Other nodes may have established the term, so a majority must satisfy both lists.
+	NextVoters []messaging.NodeID `codec:"nv,omitempty" json:"next_voters,omitempty"`
+	// Voter is set if this replica has stored the document during a [term] that a majority established, or together with
+	// NextVoters.
 	// Voter and Granted are the only fields that may differ between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the last admin_epoch that an administrator set explicitly, or 0. Erasing or upgrading

@@ -66,18 +66,19 @@ func (c *Core) leaveTerm() {
 
 // isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. They
 // must be a majority of the configured nodes. Normally they must also include most of the previous voters, which are
-// the nodes that were configured when a majority last established a term. A voter that has lost its disk does not
-// count. The second condition can be waived if no node is absent.
+// the nodes that were configured when a majority last established a term, and most of record.NextVoters. A voter that has
+// lost its disk does not count. The second condition can be waived if no node is absent.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
 		return false
 	}
-	voters := c.record.Voters
+	voters, next := c.record.Voters, c.record.NextVoters
 	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
 		return !slices.Contains(c.presentVoters, id)
 	})
-	if len(voters) == 0 || 2*countAmong(witnesses, voters) > len(voters) {
+	hasMostOf := func(list []messaging.NodeID) bool { return len(list) == 0 || 2*countAmong(witnesses, list) > len(list) }
+	if hasMostOf(voters) && hasMostOf(next) {
 		return true
 	}
 	// Most of the previous voters have lost their disks or were removed from the node list. A
@@ -86,7 +87,8 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	// or the document must have been written since it last had a majority.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
-	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
+	hasAllVoters := countAmong(present, voters) == len(voters) && countAmong(present, next) == len(next)
+	return n == len(nodes) && (hasAllVoters || writtenSince)
 }
 
 // proposeTerm stores a proposed term on disk. No write is counted in that term until enough
@@ -97,9 +99,23 @@ func (c *Core) proposeTerm(t term, seed string) {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
 	}
 	c.record.Promised = t
+	if c.auth.standing == standingMajority {
+		c.proposeVoters()
+	}
 	c.auth.term, c.auth.promises = t, map[messaging.MemberID]bool{}
 	c.persist()
 	c.promiseAt = c.persisted
+}
+
+// proposeVoters adds a changed node list to the promise of a major term. A node that stores only the promise then knows
+// that its former voters may no longer be enough. The members count as voters from now on, because otherwise the same group
+// could not repeat the proposal. That is safe, because they store the group's document with the promise.
+func (c *Core) proposeVoters() {
+	c.record.NextVoters = nil
+	if len(c.record.Voters) > 0 && !sameCluster(c.record.Voters, c.auth.nodes) {
+		c.record.NextVoters, c.record.Voter = c.auth.nodes, true
+		c.presentVoters = nodesOf(c.members)
+	}
 }
 
 // answerProposal tells the group whether this member has stored the proposed term. After a failure, the
@@ -130,10 +146,21 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	}
 	wanted, least := c.disksNeeded()
 	enough := len(stored) >= wanted && (a.standing == standingQuorum || c.isMajority(stored, a.nodes))
-	if enough || len(a.promises) == len(c.members) && len(stored) >= least {
+	if enough || len(a.promises) == len(c.members) && len(stored) >= least && c.informsFormerVoters(stored) {
 		c.establishTerm()
 	}
 	c.answerCompletedWrites()
+}
+
+// informsFormerVoters reports whether every majority of the former voters includes one of the nodes that have stored a
+// changed node list. Otherwise the former voters could later form a major term that lacks the writes of this one. That
+// cannot be demanded if most of them have been removed, because [Core.isMajority] has then waived them.
+func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
+	voters := c.record.Voters
+	if c.auth.standing != standingMajority || len(c.record.NextVoters) == 0 {
+		return true
+	}
+	return 2*countAmong(stored, voters) >= len(voters) || 2*countAmong(nodesOf(c.members), voters) <= len(voters)
 }
 
 func (c *Core) establishTerm() {
@@ -141,7 +168,7 @@ func (c *Core) establishTerm() {
 	c.fresh.upToDate, c.sectionHadTerm = true, true
 	c.record.Term = c.auth.term
 	if c.auth.standing == standingMajority {
-		c.record.Voters, c.record.Voter = c.auth.nodes, true
+		c.record.Voters, c.record.NextVoters, c.record.Voter = c.auth.nodes, nil, true
 		c.presentVoters = nodesOf(c.members)
 	} else {
 		c.auth.minor = c.auth.term

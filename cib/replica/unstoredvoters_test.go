@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+)
+
+// grownCluster starts the first nodes and adds the others one at a time. The disk of one original node fails, either
+// before or after the cluster grows. The last node then makes a write. It must be acknowledged only if enough of the
+// original nodes have stored the longer node list.
+func grownCluster(t *testing.T, from, to, failing int, failsBefore bool) *simCluster {
+	w := newSimCluster(t, 1, to)
+	w.quiet = true
+	original := []int{1, 2, 3}[:from]
+	w.coldStart(original, original...)
+	w.commit(w.nodes[0], 1)
+	if from == 3 {
+		w.crash(w.nodes[2]) // Node 3 is switched off for maintenance.
+		w.drain()
+	}
+	w.nodes[failing-1].diskFails = failsBefore
+	for _, n := range w.nodes[from:] {
+		w.start(n)
+		w.drainWithFailingDisks()
+	}
+	w.nodes[failing-1].diskFails = true
+	last := w.nodes[to-1]
+	w.createResource(last)
+	w.drainWithFailingDisks()
+	if isAcknowledged := w.safe[last.asked[last.next]]; isAcknowledged == failsBefore {
+		t.Errorf("the write was acknowledged with quorum: %t", isAcknowledged)
+	}
+	w.powerOff()
+	w.nodes[failing-1].diskFails = false
+	return w
+}
+
+// drainWithFailingDisks is like drain, but also ends if a disk keeps failing.
+func (w *simCluster) drainWithFailingDisks() {
+	for range 200 {
+		for _, n := range w.nodes {
+			w.run(n, -1)
+			w.deliverNext(n)
+			w.save(n)
+		}
+	}
+}
+
+// A node cannot store the CIB while the cluster grows. After a shutdown, its disk is repaired and one of the new
+// nodes is replaced. These two start first, restart a few times, and receive no writes. An acknowledged write must
+// survive, because most nodes have kept their disks.
+func TestWriteSurvivesIfAVoterCouldNotStoreTheLongerNodeList(t *testing.T) {
+	for _, tc := range []struct {
+		from, to, failing int
+		first             []int
+	}{
+		{from: 1, to: 3, failing: 1, first: []int{1, 3}},
+		{from: 3, to: 5, failing: 2, first: []int{2, 3, 5}},
+	} {
+		t.Run(fmt.Sprintf("from %d to %d nodes", tc.from, tc.to), func(t *testing.T) {
+			withControl(t, "the disk fails before the growth", func(t *testing.T, failsBefore bool) {
+				w := grownCluster(t, tc.from, tc.to, tc.failing, failsBefore)
+				replaced := w.nodes[tc.to-1]
+				replaced.disk, replaced.mark = nil, Mark{}
+				for range 3 {
+					w.coldStart([]int{1, 2, 3, 4, 5}[:tc.to], tc.first...)
+				}
+				if !failsBefore && replaced.core.fresh.hadAllWrites {
+					t.Error("the outdated and emptied nodes tell their controllers that the CIB is up to date")
+				}
+				w.healAndDrain()
+				w.wantNothingLost()
+			})
+		})
+	}
+}
+
+// Two nodes are added to a cluster of one. The original node loses power after it has stored its promise, but before
+// it has stored the term and its voters. The new nodes accept a write. One of them is later replaced, and starts
+// together with the original node.
+func TestWriteSurvivesIfAVoterCrashesBeforeItStoresTheLongerNodeList(t *testing.T) {
+	withControl(t, "the term is not stored", func(t *testing.T, early bool) {
+		w := newSimCluster(t, 1, 3)
+		w.quiet = true
+		original, replaced := w.nodes[0], w.nodes[2]
+		w.coldStart([]int{1}, 1)
+		w.commit(original, 1)
+		w.nodes[1].absent, replaced.absent = false, false
+		w.start(w.nodes[1])
+		w.start(replaced)
+		w.drain(original)
+		w.save(original) // This stores the promise.
+		w.drain(original)
+		if !early {
+			w.drain()
+		}
+		w.crash(original)
+		w.drain()
+		w.commit(replaced, 1)
+
+		replaced.disk, replaced.mark = nil, Mark{}
+		for range 3 {
+			w.coldStart([]int{1, 2, 3}, 1, 3)
+		}
+		w.healAndDrain()
+		w.wantNothingLost()
+	})
+}

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// A cluster grows from one node to three while node1 cannot store the CIB. After a repair, node1 would still consider itself
+// a majority, so the new nodes must not acknowledge a write. They must do so again once node1 has stored the longer node list.
+// In the control, the disk fails after that.
+func TestWriteIsRefusedUntilTheFormerNodeStoresTheLongerNodeList(t *testing.T) {
+	withControl(t, func(t *testing.T, failsBefore bool) {
+		const conf, dir = "/etc/corosync/corosync.conf", "node1/var/lib/pacemaker/cib"
+		c := newCluster(t, 3)
+		full := c.read("node1" + conf)
+		without := func(text string, n int) string {
+			return strings.Replace(text, fmt.Sprintf("node {\nname: node%d\nnodeid: %[1]d\nring0_addr: 127.0.0.1%[1]d\n}\n", n), "", 1)
+		}
+		pair := strings.Replace(without(full, 3), "corosync_votequorum\n", "corosync_votequorum\ntwo_node: 1\n", 1)
+		c.write("node1"+conf, 0o644, without(without(full, 3), 2))
+		c.start(1)
+		c.awaitOnline(1)
+		c.loadConfig(1, fenceDevice+service+"\nproperty dc-deadtime=3s")
+		c.awaitService(1)
+		breakDisk := func() { // The stored files stay as they are, as on a file system that has become read-only.
+			c.check(os.Rename(c.path(dir), c.path(dir+".kept")))
+			c.write(dir, 0o600, "")
+		}
+		if failsBefore {
+			breakDisk()
+		}
+		for i, text := range []string{pair, full} { // Add one node at a time, as "crm cluster add" does.
+			nodes := []int{1, 2, 3}[:i+2]
+			for _, n := range nodes {
+				c.write(name(n)+conf, 0o644, text)
+			}
+			c.run(1, "corosync-cfgtool -R")
+			c.start(i + 2)
+			c.awaitOnline(nodes...)
+		}
+		if !failsBefore {
+			lab.Until(t, limit, "node1 stores the longer node list", c.fileContains(dir+"/cib.xml", `"voters":[1,2,3]`))
+			breakDisk()
+		}
+		out, err := c.try(2, "crm_attribute -n batch-limit -v 7")
+		if isRefused := err != nil && strings.Contains(out, "too few nodes could store it"); isRefused != failsBefore {
+			t.Errorf("the write ended with the error %v:\n%s", err, out)
+		}
+		c.check(os.Remove(c.path(dir)))
+		c.check(os.Rename(c.path(dir+".kept"), c.path(dir)))
+		lab.Until(t, limit, "a write is acknowledged", func() error {
+			_, err := c.try(2, "crm_attribute -n batch-limit -v 8")
+			return err
+		})
+		c.awaitService(1, 2, 3)
+	})
+}
