@@ -67,7 +67,7 @@ func (c *Core) leaveTerm() {
 // isMajority reports whether the present nodes are certain to have every write that a majority acknowledged. They
 // must be a majority of the configured nodes. Normally they must also include most of the previous voters, which are
 // the nodes that were configured when a majority last established a term, and most of record.NextVoters. A voter that has
-// lost its disk does not count. The second condition can be waived if no node is absent.
+// lost its disk is ignored. The second condition can be waived if no node is absent.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {

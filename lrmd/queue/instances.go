@@ -109,8 +109,8 @@ func (c *Core) noteProbedParams(res lrmd.Result) {
 	}
 }
 
-// withKeptParams gives the result of a probe the recorded parameters if those stay in effect. The scheduler compares the
-// result with the configuration, so a pending restart then does not depend on the memory of the controller.
+// withKeptParams returns the result of a probe with the recorded parameters if those stay in effect. The scheduler compares
+// the result with the configuration, so a pending restart then does not depend on the memory of the controller.
 func (c *Core) withKeptParams(res lrmd.Result) lrmd.Result {
 	if i := c.instances.For(res.Op); i.IsKeptBy(res) && res.ExitCode != outcome.FailedPromoted {
 		res.Op = i.Apply(res.Op)

@@ -50,7 +50,7 @@ func TestWriteIsRefusedUntilTheFormerNodeStoresTheLongerNodeList(t *testing.T) {
 			breakDisk()
 		}
 		out, err := c.try(2, "crm_attribute -n batch-limit -v 7")
-		if isRefused := err != nil && strings.Contains(out, "too few nodes could store it"); isRefused != failsBefore {
+		if isRefused := err != nil && strings.Contains(out, "see crm_mon for failing disks"); isRefused != failsBefore {
 			t.Errorf("the write ended with the error %v:\n%s", err, out)
 		}
 		c.check(os.Remove(c.path(dir)))
