@@ -147,7 +147,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// replicas acknowledged earlier. Keep a document from an earlier term only if it may have additional acknowledged
 	// writes. That is possible if its last write needed no majority, as with two_node, or if it was written later
 	// under a different node list.
-	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
+	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.lastMajor() })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
@@ -193,11 +193,11 @@ func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messag
 
 // bestStatus chooses the member whose status section is the most current.
 func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
-	termOf := func(st statement) term {
+	recordOf := func(st statement) *record {
 		if st.Record.ID != s[config].Record.ID {
-			return term{}
+			return &record{}
 		}
-		return st.Record.Term
+		return &st.Record
 	}
 	status := slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -206,11 +206,11 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			cmp.Compare(termOf(x).Major, termOf(y).Major),
+			cmp.Compare(recordOf(x).lastMajor(), recordOf(y).lastMajor()),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
-			termOf(x).compare(termOf(y)),
+			recordOf(x).Term.compare(recordOf(y).Term),
 			// Prefer a status section that was in use while a term was established. Comparing the terms is not
 			// enough: a rebooted node still reports the term from its disk, although its status section is new.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),
@@ -324,13 +324,18 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 			continue
 		}
 		if other.Promised.compare(merged.Promised) > 0 {
-			merged.Promised, merged.NextVoters = other.Promised, other.NextVoters
+			merged.Promised = other.Promised
+		}
+		lastMajor := merged.lastMajor()
+		if other.lastMajor() > lastMajor {
+			lastMajor, merged.Voters = other.lastMajor(), other.Voters
 		}
 		if other.Term.compare(merged.Term) > 0 {
-			merged.Term, merged.Voters = other.Term, other.Voters
-			merged.Wide, merged.WideGroup = other.Wide, other.WideGroup
+			merged.Term, merged.Wide, merged.WideGroup = other.Term, other.Wide, other.WideGroup
 		}
+		merged.Before = lastMajor
 	}
+	merged.NextVoters = s.nextVoters(members, &merged)
 	merged.Denied = nil
 	for _, m := range members {
 		if other := s[m].Record; other.ID == merged.ID && !merged.supersedesDenials(&other) {
@@ -338,6 +343,18 @@ func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record
 		}
 	}
 	return merged
+}
+
+// nextVoters returns the node list of the latest promise that changes the voters, or nil if the major term in the merged
+// record is at least as late.
+func (s statements) nextVoters(members []messaging.MemberID, merged *record) (list []messaging.NodeID) {
+	latest := merged.lastMajor()
+	for _, m := range members {
+		if r := s[m].Record; r.ID == merged.ID && len(r.NextVoters) > 0 && r.Promised.Major > latest {
+			list, latest = r.NextVoters, r.Promised.Major
+		}
+	}
+	return list
 }
 
 // endedGrants merges the members' lists of ended ticket grants into one list of limited length, oldest

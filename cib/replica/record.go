@@ -77,6 +77,9 @@ type record struct {
 	Promised term `codec:"p" json:"promised"`
 	// Term is the latest election [term] that a group has established with this document.
 	Term term `codec:"t" json:"term"`
+	// Before is the number of the latest established major term if Term is a minor one. It can be below Term.Major, which
+	// comes from Promised. See [record.lastMajor].
+	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
 	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write is recorded
 	// here instead of getting a write number ([stamp]). A stamp would make the unchanged document look newer. It
 	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
@@ -185,11 +188,19 @@ func (r *record) inherited(present cib.Version) cib.Version {
 	return r.Inherited
 }
 
+// lastMajor returns the number of the latest major [term] that was established with this document.
+func (r *record) lastMajor() uint64 {
+	if r.Term.Minor > 0 {
+		return r.Before
+	}
+	return r.Term.Major
+}
+
 // supersedes reports whether r proves that the latest [term] in the other record has ended. Both records must belong
 // to the same document. A major term ends when the same nodes begin a later major term. A minor term may still
 // continue in another partition.
 func (r *record) supersedes(other *record) bool {
-	return other.Term.Major < r.Term.Major && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
+	return other.Term.Major < r.lastMajor() && other.Term.Minor == 0 && sameCluster(other.Voters, r.Voters)
 }
 
 // outlived reports whether r's document has all acknowledged writes of the minor [term] in which the other document was

@@ -107,12 +107,12 @@ func (c *Core) proposeTerm(t term, seed string) {
 	c.promiseAt = c.persisted
 }
 
-// proposeVoters adds a changed node list to the promise of a major term. A node that stores only the promise then knows
+// proposeVoters adds a new or changed node list to the promise of a major term. A node that stores only the promise then knows
 // that its former voters may no longer be enough. The members count as voters from now on, because otherwise the same group
 // could not repeat the proposal. That is safe, because they store the group's document with the promise.
 func (c *Core) proposeVoters() {
 	c.record.NextVoters = nil
-	if len(c.record.Voters) > 0 && !sameCluster(c.record.Voters, c.auth.nodes) {
+	if !sameCluster(c.record.Voters, c.auth.nodes) {
 		c.record.NextVoters, c.record.Voter = c.auth.nodes, true
 		c.presentVoters = nodesOf(c.members)
 	}
@@ -146,27 +146,34 @@ func (c *Core) onPromise(from messaging.MemberID, m message) {
 	}
 	wanted, least := c.disksNeeded()
 	enough := len(stored) >= wanted && (a.standing == standingQuorum || c.isMajority(stored, a.nodes))
-	if enough || len(a.promises) == len(c.members) && len(stored) >= least && c.informsFormerVoters(stored) {
+	othersHaveFailed := len(a.promises) == len(c.members) && len(stored) >= least
+	if (enough || othersHaveFailed) && c.informsFormerVoters(stored) {
 		c.establishTerm()
 	}
 	c.answerCompletedWrites()
 }
 
-// informsFormerVoters reports whether every majority of the former voters includes one of the nodes that have stored a
-// changed node list. Otherwise the former voters could later form a major term that lacks the writes of this one. That
-// cannot be demanded if most of them have been removed, because [Core.isMajority] has then waived them.
+// informsFormerVoters reports whether every majority of the former voters includes a node that has stored a changed node
+// list, or that the list removes. Otherwise the former voters could later form a major term that lacks the writes of this one.
 func (c *Core) informsFormerVoters(stored []messaging.NodeID) bool {
-	voters := c.record.Voters
-	if c.auth.standing != standingMajority || len(c.record.NextVoters) == 0 {
+	voters, next := c.record.Voters, c.record.NextVoters
+	if c.auth.standing != standingMajority || len(next) == 0 || len(stored) == len(c.members) {
 		return true
 	}
-	return 2*countAmong(stored, voters) >= len(voters) || 2*countAmong(nodesOf(c.members), voters) <= len(voters)
+	uninformed := 0
+	for _, id := range voters {
+		mayRemain := id == unnamedNode || slices.Contains(next, id) || slices.Contains(next, unnamedNode)
+		if mayRemain && !slices.Contains(stored, id) {
+			uninformed++
+		}
+	}
+	return 2*uninformed <= len(voters)
 }
 
 func (c *Core) establishTerm() {
 	c.auth.established, c.promiseAt, c.lostQuorum = true, 0, false
 	c.fresh.upToDate, c.sectionHadTerm = true, true
-	c.record.Term = c.auth.term
+	c.record.Before, c.record.Term = c.record.lastMajor(), c.auth.term
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.NextVoters, c.record.Voter = c.auth.nodes, nil, true
 		c.presentVoters = nodesOf(c.members)
