@@ -193,11 +193,11 @@ func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messag
 
 // bestStatus chooses the member whose status section is the most current.
 func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
-	recordOf := func(st statement) *record {
+	termOf := func(st statement) term {
 		if st.Record.ID != s[config].Record.ID {
-			return &record{}
+			return term{}
 		}
-		return &st.Record
+		return st.Record.Term
 	}
 	status := slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -206,11 +206,12 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			compareBool(x.Resumed, y.Resumed),
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(s.hasQuorum(a), s.hasQuorum(b)),
-			cmp.Compare(recordOf(x).lastMajor(), recordOf(y).lastMajor()),
+			// A member that has continued in a minor term ties with one that has established the major term that both promised.
+			cmp.Compare(termOf(x).Major, termOf(y).Major),
 			// Prefer a member that holds a ticket before comparing minor terms. With two_node, both partitions may
 			// have quorum and increment the minor number independently.
 			compareBool(x.HoldsTicket, y.HoldsTicket),
-			recordOf(x).Term.compare(recordOf(y).Term),
+			termOf(x).compare(termOf(y)),
 			// Prefer a status section that was in use while a term was established. Comparing the terms is not
 			// enough: a rebooted node still reports the term from its disk, although its status section is new.
 			compareBool(x.SectionHadTerm, y.SectionHadTerm),

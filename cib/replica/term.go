@@ -73,12 +73,12 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if 2*n <= len(nodes) {
 		return false
 	}
-	voters, next := c.record.Voters, c.record.NextVoters
+	voters := c.record.Voters
 	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
 		return !slices.Contains(c.presentVoters, id)
 	})
 	hasMostOf := func(list []messaging.NodeID) bool { return len(list) == 0 || 2*countAmong(witnesses, list) > len(list) }
-	if hasMostOf(voters) && hasMostOf(next) {
+	if hasMostOf(voters) && hasMostOf(c.record.NextVoters) {
 		return true
 	}
 	// Most of the previous voters have lost their disks or were removed from the node list. A
@@ -87,8 +87,7 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	// or the document must have been written since it last had a majority.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
-	hasAllVoters := countAmong(present, voters) == len(voters) && countAmong(present, next) == len(next)
-	return n == len(nodes) && (hasAllVoters || writtenSince)
+	return n == len(nodes) && (countAmong(present, voters) == len(voters) || writtenSince)
 }
 
 // proposeTerm stores a proposed term on disk. No write is counted in that term until enough
