@@ -79,17 +79,6 @@ func (l *machine) stopFor(start lrmd.Op) (stop lrmd.Op, allowed bool) {
 	return lrmd.Op{Resource: start.Resource, Agent: start.Agent, Action: "stop", Timeout: timeout, Params: params}, true
 }
 
-// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. That includes a remote
-// or guest node whose connection is unmanaged, which can depend on where the connection runs.
-func (l *machine) inheritsMaintenance() bool {
-	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
-	if err != nil {
-		return false
-	}
-	node := c.FindNode(l.name)
-	return node != nil && node.Maintenance
-}
-
 // metaParam returns the name of the parameter that passes a meta-attribute to an agent.
 func metaParam(name string) string { return "CRM_meta_" + strings.ReplaceAll(name, "-", "_") }
 

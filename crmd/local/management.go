@@ -73,3 +73,14 @@ func (l *machine) noteManaged(ids []string) {
 func (l *machine) isInMaintenance(c *status.Cluster, uuid, name string) bool {
 	return l.Options.Bool("maintenance-mode") || l.hasMaintenanceAttr(c, uuid, name)
 }
+
+// inheritsMaintenance reports whether the scheduler treats this machine as being in maintenance. That includes a remote
+// or guest node whose connection is unmanaged, which can depend on where the connection runs.
+func (l *machine) inheritsMaintenance() bool {
+	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall})
+	if err != nil {
+		return false
+	}
+	node := c.FindNode(l.name)
+	return node != nil && node.Maintenance
+}
