@@ -36,7 +36,8 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	for _, m := range members {
 		st := s[m]
 		if !slices.ContainsFunc(members, func(other messaging.MemberID) bool { return st.yieldsTo(s[other]) }) {
-			byIdentity[st.Record.ID] = append(byIdentity[st.Record.ID], m)
+			id := s.identityOf(m)
+			byIdentity[id] = append(byIdentity[id], m)
 		}
 	}
 	var best []messaging.MemberID
@@ -59,9 +60,23 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
+// identityOf returns the identity under which the document of member m is ranked. A document from an older release gets
+// an identity when its first term is proposed. That identity is ignored until a member has had quorum with it, because the
+// document can be compared with those that have none.
+func (s statements) identityOf(m messaging.MemberID) string {
+	own := s[m].Record
+	for _, other := range s {
+		if other.Record.ID == own.ID && (!other.Record.precedesTerms() || other.Record.Written != (stamp{})) {
+			return own.ID
+		}
+	}
+	return ""
+}
+
 // yieldsTo reports whether this document must lose a merge against the other document, regardless of their versions.
-// It loses if it has never had quorum, and the other document has a different identity, has had quorum, and was either
-// written with quorum or taken over. Only the other document then has acknowledged writes that need protection.
+// It loses if it has never had quorum, and the other document has a different identity and was either written with
+// quorum or taken over. Only the other document then has acknowledged writes that need protection. If both documents
+// were taken over and neither has had a term, [statements.bestOfIdentity] decides instead.
 //
 // There are two exceptions. The first is that this document was taken over from an older release or another program
 // at a later version than the other document, so it may contain writes that were acknowledged back then. If the other
@@ -69,12 +84,12 @@ func (s statements) rank(members []messaging.MemberID) choice {
 // that an administrator has given this document a higher admin_epoch.
 func (s *statement) yieldsTo(other statement) bool {
 	neverHadQuorum := s.Record.Term == (term{}) && s.Record.Written == (stamp{})
-	protected := other.Record.Inherited                                          // the version up to which the other document may have acknowledged writes
+	protected := other.Record.inherited(other.Version)                           // the version up to which the other document may have acknowledged writes
 	wasErased := s.Version.AdminEpoch > s.Record.inherited(s.Version).AdminEpoch // or its schema was upgraded
 	if other.Record.lastWriteTerm() != (term{}) || wasErased && protected != (cib.Version{}) {
 		protected = other.Version
 	}
-	otherIsInUse := other.Configured && other.Record.Term != (term{}) && protected != (cib.Version{})
+	otherIsInUse := other.Configured && protected != (cib.Version{}) && (other.Record.Term != (term{}) || !s.Record.precedesTerms())
 	mayHaveWrites := compareEpochs(s.Record.inherited(s.Version), protected) > 0
 	return neverHadQuorum && otherIsInUse && s.Record.ID != other.Record.ID &&
 		!mayHaveWrites && s.Record.AdminEpoch <= other.Version.AdminEpoch
@@ -117,10 +132,11 @@ func (r *record) hasUnsharedWrite() bool {
 }
 
 // bestOfIdentity returns the member that has the best document. All candidates' documents must have
-// the same identity (record.ID), which may be empty.
+// the same identity (see [statements.identityOf]), which may be empty.
 func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.MemberID {
+	lacksIdentity := s.identityOf(members[0]) == ""
 	members = s.withHighestKey(members, func(st statement) uint64 {
-		if st.Record.ID == "" {
+		if lacksIdentity {
 			return st.Version.AdminEpoch
 		}
 		return st.Record.AdminEpoch
@@ -131,7 +147,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 		}
 		return 0
 	})
-	if s[members[0]].Record.ID == "" {
+	if lacksIdentity {
 		// None of these documents has had a term, so every write that was acknowledged with quorum precedes its
 		// takeover. Later writes raise the version too, and must not outrank those.
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
