@@ -4,6 +4,7 @@
 package e2e
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"syscall"
@@ -118,18 +119,22 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	active.Exec(t.Context(), "systemctl", "poweroff")
 	c.logMeasurement("systemctl poweroff of the active node: downtime", c.awaitTakeover(client, active).Duration())
 	to := c.awaitMove(active, settleTimeout)
-	c.awaitStatus(to, settleTimeout, "the node is offline, not unclean", func(s *lab.Status) error {
+	c.awaitStatus(to, settleTimeout, "the node has halted without becoming unclean", func(s *lab.Status) error {
 		if len(s.Unclean()) > 0 {
 			t.Errorf("unclean nodes: %v", s.Unclean())
 		}
+		// The services can move before the node has left the cluster. Killing it earlier would be a cause for fencing.
+		if !active.Halted() {
+			return fmt.Errorf("%s is still shutting down", active.Name)
+		}
 		return webRunsOn(to)(s)
 	})
-	if r := c.Fence().Records(); len(r) > 0 {
-		t.Errorf("a node was fenced during a clean shutdown: %v", r)
-	}
 	active.Kill() // Remove what is left of the container.
 	c.boot(active)
 	c.awaitOnline(c.members()...)
+	if r := c.Fence().Records(); len(r) > 0 {
+		t.Errorf("a node was fenced after a clean shutdown: %v", r)
+	}
 }
 
 // The test kills the DC's scheduler while the DC is shutting down. systemd does not restart the

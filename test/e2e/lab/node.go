@@ -296,6 +296,9 @@ func (n *Node) Kill() {
 	killSupervisor(filepath.Join(n.dir, "supervisor"))
 }
 
+// Halted reports whether a node that is shutting down has finished doing so. Call [Node.Kill] before you boot it again.
+func (n *Node) Halted() bool { return startTime(n.pid()) == "" }
+
 // pause waits for d. It returns the context's error if the context is canceled first.
 func pause(ctx context.Context, d time.Duration) error {
 	select {
