@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/replan"
@@ -84,7 +85,11 @@ func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Ac
 		OnNodeUUID:   document.ID(state),
 		Primitive:    &graph.Primitive{ID: rsc, Class: agent.Class, Provider: agent.Provider, Type: agent.Type},
 	}
-	if holders := t.Holders(a.OnNode); len(holders) > 0 {
+	failedToConnect := func(n *peer.Node) bool {
+		last := history.Last(t.HistoryOf(n.UUID(), a.OnNode))
+		return document.Get(last, "operation") == "start" && !history.IsPending(last) && document.Get(last, "rc-code") != "0"
+	}
+	if holders := slices.DeleteFunc(t.Holders(a.OnNode), failedToConnect); len(holders) > 0 {
 		a.RouterNode = holders[0].Name
 	}
 	if n := nodeOf(t.Cluster, a); n == nil || !n.Online() {
