@@ -4,15 +4,16 @@
 package sched_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib/opdigest"
 )
 
-// The connection to an unprobed remote node fails to start. If reconnect_interval is set, the node must be fenced,
-// because the cluster could otherwise retry the connection forever. Without reconnect_interval, the node must not be
-// fenced yet.
-func TestUnprobedRemoteNodeIsFencedWithReconnectInterval(t *testing.T) {
+// The connection to an unprobed remote node fails to start. The node must be fenced if the cluster could retry the
+// connection forever. With the default settings, the other nodes try first.
+func TestUnprobedRemoteNodeIsFencedIfRetriesMayNotEnd(t *testing.T) {
 	const failedStart = `primitive p
 location l p n2 100
 xml nodes <node id="far" uname="far" type="remote"/>
@@ -23,7 +24,41 @@ ran n1 far start rc=1 last-rc-change=1800000000`
 		w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote params.reconnect_interval=10s\n"+failedStart+digest)
 		w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n2")
 	})
-	t.Run("without a reconnect interval", func(t *testing.T) {
+	for _, setting := range []string{" meta.failure-timeout=60s", " meta.migration-threshold=0", "\noption start-failure-is-fatal=false"} {
+		t.Run(strings.TrimSpace(setting), func(t *testing.T) {
+			w := scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote"+setting+"\n"+failedStart)
+			w.checkOrder(t, "stonith-far-reboot@far", "p_start_0@n2")
+		})
+	}
+	t.Run("with the default settings", func(t *testing.T) {
 		scheduleOnTwoNodes(t, "", "primitive far ocf:pacemaker:remote\n"+failedStart).checkAbsent(t, "stonith-far")
 	})
+}
+
+// A guest has been fenced, and its container is about to start again. A resource waits for the guest only if the guest
+// answered the last time. The connection's history cannot show that, because its failures may have expired.
+func TestResourceDoesNotWaitForGuestThatFailedToConnect(t *testing.T) {
+	for hasFailed, start := range map[bool]string{false: "p_start_0@g", true: "p_start_0@n2"} {
+		w := scheduleOnTwoNodes(t, "", fmt.Sprintf(`primitive vm meta.remote-node=g
+primitive p
+location first p g 200
+location second p n2 100
+xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1" connect_failed="%t"/>
+`, hasFailed))
+		if _, ok := w[start]; !ok {
+			t.Errorf("with connect_failed=%t, %s is missing from %v", hasFailed, start, w)
+		}
+	}
+}
+
+// The failure of a guest's connection was cleaned up before the guest was fenced, so it may still run any resource.
+func TestUnfencedGuestIsProbedAfterFailedConnection(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
+primitive p
+location l p n2 100
+xml status <node_state id="g" uname="g" remote_node="true" connect_failed="true"/>
+ran n1 vm start
+ran n2 vm monitor rc=7
+`)
+	w.checkOrder(t, "p_monitor_0@g", "p_start_0@n2")
 }

@@ -49,14 +49,20 @@ func (s *scheduler) mayHideResources(n *node) bool {
 }
 
 // hasMissedReconnection reports whether a remote node must be fenced after a failed connection attempt, without
-// waiting for further attempts. That applies if the node may be running unknown resources and has a
-// reconnect_interval. The interval makes failures expire, so the cluster could otherwise retry forever.
+// waiting for further attempts. That applies if the node may be running unknown resources, and the attempts might
+// never end.
 func (s *scheduler) hasMissedReconnection(n *node) bool {
 	conn := n.Connection
-	if conn == nil || conn.ReconnectMS == 0 || !conn.Is(status.Failed) || !conn.Is(status.ConnectFailed) {
+	if conn == nil || !s.mayRetryForever(conn) || !conn.Is(status.Failed) || !conn.Is(status.ConnectFailed) {
 		return false
 	}
 	return s.c.Options.FencingEnabled && !n.Maintenance && s.mayHideResources(n)
+}
+
+// mayRetryForever reports whether failed starts might never ban a resource from all nodes, because the failures expire or
+// do not count. A reconnect_interval is a kind of failure timeout.
+func (s *scheduler) mayRetryForever(r *status.Resource) bool {
+	return r.FailureTimeoutMS > 0 || r.ReconnectMS > 0 || r.MigrationThreshold == 0 || !s.c.Options.StartFailureIsFatal
 }
 
 // isStranded reports whether a remote node is unreachable because its connection is unmanaged and the

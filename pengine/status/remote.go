@@ -24,6 +24,10 @@ const KindAttr = "kind"
 // ContainerAttr is an attribute of a guest node's node_state. It names the container that the node's history describes.
 const ContainerAttr = "container"
 
+// ConnectFailedAttr is an attribute of a guest node's node_state. It is true if the latest attempt to connect has failed.
+// Unlike the failure in the connection's history, it does not expire.
+const ConnectFailedAttr = "connect_failed"
+
 // unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
 // Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until its
 // resources have stopped (or it has been fenced) and its connection's history has been deleted.
@@ -86,13 +90,17 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 	return document.Get(state, "absent") == "" && document.Child(state, "lrm") == nil && c.IsRunByQuorate()
 }
 
-// AwaitsConnection reports whether a remote node must be connected before it can be
+// AwaitsConnection reports whether a remote or guest node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
 //
 // Resources are normally assigned to an unconnected node only during the first attempt to reach a new node. If that
 // were done on every attempt and the node were powered off, the resources that prefer it would stay stopped for as
 // long as the cluster keeps trying.
+//
+// A guest is expected to answer when its container starts, so it awaits its connection only after a failed attempt. It
+// must also have been fenced, because resources could otherwise start elsewhere without a probe in the guest. A bundle's
+// replica never awaits its connection, because its resource cannot run anywhere else.
 //
 // A node that already runs resources does not wait for its connection, because those resources would otherwise be
 // moved away. Healthy unmanaged resources are ignored here, since they never move.
@@ -102,6 +110,9 @@ func (n *Node) AwaitsConnection() bool {
 }
 
 func (n *Node) awaitsConnection(connection *Resource) bool {
+	if n.IsGuest() {
+		return n.connectFailed && n.RemoteFenced && !connection.Launcher.Is(ReplicaContainer)
+	}
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }
 

@@ -137,6 +137,7 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
+		n.connectFailed = value.True(document.Get(e, ConnectFailedAttr))
 		connected := value.True(document.Get(e, "in_ccm"))
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
