@@ -4,7 +4,6 @@
 package sched_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -35,30 +34,35 @@ ran n1 far start rc=1 last-rc-change=1800000000`
 	})
 }
 
-// A guest has been fenced, and its container is about to start again. A resource waits for the guest only if the guest
-// answered the last time. The connection's history cannot show that, because its failures may have expired.
+// A guest is idle, and its container is about to start again. A resource waits for the guest only if the guest answered
+// the last time. The connection's history cannot show that, because its failures may have expired.
 func TestResourceDoesNotWaitForGuestThatFailedToConnect(t *testing.T) {
-	for hasFailed, start := range map[bool]string{false: "p_start_0@g", true: "p_start_0@n2"} {
-		w := scheduleOnTwoNodes(t, "", fmt.Sprintf(`primitive vm meta.remote-node=g
+	for state, start := range map[string]string{
+		`absent="true" node_fenced="1" connect_failed="false"`: "p_start_0@g",
+		`absent="true" node_fenced="1" connect_failed="true"`:  "p_start_0@n2",
+		`absent="false" node_fenced="0" connect_failed="true"`: "p_start_0@n2",
+	} {
+		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
 location first p g 200
 location second p n2 100
-xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1" connect_failed="%t"/>
-`, hasFailed))
+xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" `+state+"/>")
 		if _, ok := w[start]; !ok {
-			t.Errorf("with connect_failed=%t, %s is missing from %v", hasFailed, start, w)
+			t.Errorf("with %s, %s is missing from %v", state, start, w)
 		}
 	}
 }
 
-// The failure of a guest's connection was cleaned up before the guest was fenced, so it may still run any resource.
-func TestUnfencedGuestIsProbedAfterFailedConnection(t *testing.T) {
-	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
+// The failure of a guest's connection was cleaned up before the guest was fenced, so the guest may still run the resource.
+func TestGuestThatMayRunResourceIsProbedAfterFailedConnection(t *testing.T) {
+	for _, state := range []string{"", `absent="false" in_ccm="true"`, `absent="false" in_ccm="false" unprobed="p"`} {
+		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
 location l p n2 100
-xml status <node_state id="g" uname="g" remote_node="true" connect_failed="true"/>
+xml status <node_state id="g" uname="g" remote_node="true" connect_failed="true" `+state+`/>
 ran n1 vm start
 ran n2 vm monitor rc=7
 `)
-	w.checkOrder(t, "p_monitor_0@g", "p_start_0@n2")
+		w.checkOrder(t, "p_monitor_0@g", "p_start_0@n2")
+	}
 }

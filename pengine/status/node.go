@@ -50,8 +50,9 @@ type Node struct {
 	// fenced since. It stays set if the node that held the connection is lost.
 	// It is also set if the node was disconnected with Unprobed resources.
 	RemoteInUse bool
-	// connectFailed is the value of [ConnectFailedAttr].
-	connectFailed bool
+	// isIdleAndUnreachable is set if a guest node has [ConnectFailedAttr], and can run no resources other than those in
+	// its history.
+	isIdleAndUnreachable bool
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
 	// have no history there. See [UnprobedAttr] and [activelist.Attr].
 	Unprobed []string

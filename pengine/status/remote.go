@@ -99,7 +99,7 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // long as the cluster keeps trying.
 //
 // A guest is expected to answer when its container starts, so it awaits its connection only after a failed attempt. It
-// must also have been fenced, because resources could otherwise start elsewhere without a probe in the guest. A bundle's
+// must also be known to be idle, because resources could otherwise start elsewhere without a probe in the guest. A bundle's
 // replica never awaits its connection, because its resource cannot run anywhere else.
 //
 // A node that already runs resources does not wait for its connection, because those resources would otherwise be
@@ -111,7 +111,7 @@ func (n *Node) AwaitsConnection() bool {
 
 func (n *Node) awaitsConnection(connection *Resource) bool {
 	if n.IsGuest() {
-		return n.connectFailed && n.RemoteFenced && !connection.Launcher.Is(ReplicaContainer)
+		return n.isIdleAndUnreachable && !connection.Launcher.Is(ReplicaContainer)
 	}
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }

@@ -137,7 +137,6 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
-		n.connectFailed = value.True(document.Get(e, ConnectFailedAttr))
 		connected := value.True(document.Get(e, "in_ccm"))
 		if !n.RemoteFenced && !n.RemoteAbsent {
 			n.Unprobed = c.unprobedOn(n, e)
@@ -145,7 +144,9 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 				c.unpackActiveList(n, e)
 			}
 		}
-		n.RemoteInUse = n.RemoteTracked && !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
+		isInUse := !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
+		n.RemoteInUse = n.RemoteTracked && isInUse
+		n.isIdleAndUnreachable = value.True(document.Get(e, ConnectFailedAttr)) && document.Get(e, "absent") != "" && !isInUse
 		return
 	}
 	c.unpackActiveList(n, e)
