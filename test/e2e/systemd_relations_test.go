@@ -94,3 +94,15 @@ func TestUnitsKeepTheirOrderAfterStackRestarts(t *testing.T) {
 		})
 	}
 }
+
+// A restart of the report service would start the stopped database again, outside the cluster's control.
+func TestStopWarnsOfServiceThatWantsTheUnit(t *testing.T) {
+	c := clusterWithUnits(t, map[string]string{
+		"db.service":     idleService,
+		"report.service": "[Unit]\nWants=db.service\n" + idleService,
+	})
+	c.startGroupOnNode1("systemd:db")
+	c.run(c.Node(1), "systemctl", "start", "report")
+	c.leaveWithoutFencing("crm_standby -v on", "r0")
+	c.awaitLine(c.Node(1), "journalctl -u quorate-lrmd -o verbose", `(?is)another unit can start it again.*trigger=report\.service`)
+}

@@ -4,9 +4,13 @@
 package setup
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/quorate/quorate/cli/crm/ringconf"
+	"github.com/quorate/quorate/cli/remote"
 )
 
 func TestTieBreakerOfTwoNodesIsRecognized(t *testing.T) {
@@ -23,5 +27,37 @@ func TestTieBreakerOfTwoNodesIsRecognized(t *testing.T) {
 				t.Errorf("with %q, isTieBreakerOfPair(%s) = %t", settings, name, got)
 			}
 		}
+	}
+}
+
+func TestRemovalOfQuorumDeviceWarnsIfWatchdogFencingEnds(t *testing.T) {
+	const (
+		pair       = "node {\nname: a\nnodeid: 1\n}\nnode {\nname: b\nnodeid: 2\n}\n"
+		third      = "node {\nname: c\nnodeid: 3\n}\n"
+		properties = `echo '<cib><configuration><crm_config><cluster_property_set id="s">` +
+			`<nvpair id="w" name="stonith-watchdog-timeout" value="%s"/></cluster_property_set></crm_config></configuration></cib>'`
+	)
+	for title, tc := range map[string]struct {
+		nodes, cibadmin string
+		warns           bool
+	}{
+		"two nodes with watchdogs":    {pair, fmt.Sprintf(properties, "10s"), true},
+		"two nodes without watchdogs": {pair, fmt.Sprintf(properties, "0"), false},
+		"unreadable CIB":              {pair, "exit 1", true},
+		"three nodes with watchdogs":  {pair + third, fmt.Sprintf(properties, "10s"), false},
+	} {
+		t.Run(title, func(t *testing.T) {
+			programs := t.TempDir()
+			if err := os.WriteFile(filepath.Join(programs, "cibadmin"), []byte("#!/bin/sh\n"+tc.cibadmin+"\n"), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			t.Setenv("PATH", programs)
+			f := ringconf.Edit("nodelist {\n" + tc.nodes + "}\nquorum {\ndevice {\nmodel: net\n}\n}\n")
+			f.SetArbiter(ringconf.Arbiter{})
+			c := Cluster{Fleet: remote.Fleet{Self: "a"}}
+			if notice := c.watchdogNotice(t.Context(), "a", f); (notice != "") != tc.warns {
+				t.Errorf("the notice is %q; a warning is wanted: %t", notice, tc.warns)
+			}
+		})
 	}
 }
