@@ -85,7 +85,7 @@ func (f *fencer) describeTarget(target string) fencing.Target {
 	return fencing.Target{
 		BootID: r.LastBoot(), BootedAt: r.BootedAt(), Excused: f.Excused(n), Recovered: f.Recovered(n),
 		Quorate: r.Working() && f.Quorum.Quorate, UpSince: r.UpSince().At, HasUpSince: r.UpSince().Set,
-		Planned: planned, Unplanned: unplanned, OutOfReach: f.OutOfReach(n),
+		Planned: planned, Unplanned: unplanned, OutOfReach: f.OutOfReach(n), EnteredAt: r.EnteredAt(),
 	}
 }
 

@@ -43,7 +43,7 @@ func (c *Coordinator) Adopt(
 			// fencing again.
 			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			req.IfNoQuorum = req.isFromCluster() && !req.isForOutage() && o.endsWithQuorum()
-			o.joined = append(o.joined, req)
+			o.join(m, req)
 			continue
 		}
 		tries := c.log.attemptsOf(e.ID)

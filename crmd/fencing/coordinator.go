@@ -44,6 +44,8 @@ type Request struct {
 	// The dropped field says why the requester has stopped waiting, or is "" while it still waits. Once a request is
 	// dropped, the current fencing level still runs to its end, but no further level is tried.
 	dropped string
+	// joinedAt is when the request began to share another request's operation, or 0.
+	joinedAt time.Duration
 }
 
 // isFromCluster reports whether the cluster made the request itself.
@@ -155,7 +157,7 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	c.log.announcing = append(c.log.announcing, pending)
 	m.event(pending)
 	if o := c.findEquivalent(m, req); o != nil {
-		o.joined = append(o.joined, req)
+		o.join(m, req)
 		return out
 	}
 	if e, ok := c.recentSuccess(req); ok {
@@ -212,34 +214,6 @@ func (c *Coordinator) findRequest(id string) *Request {
 		}
 	}
 	return nil
-}
-
-// findEquivalent finds a fencing operation in progress that satisfies the request. It returns
-// nil if there is none. An operation does not qualify if the target has rebooted since the
-// operation was requested. For the cluster's own requests, "off" and "reboot" are equivalent.
-func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
-	for _, o := range c.sortedOps() {
-		switch {
-		case !strings.EqualFold(o.req.Target, req.Target):
-		case req.isClientPowerOff() && o.req.Action == "reboot":
-			found = nil // Do not join an earlier power-off, because this reboot would undo it.
-		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req):
-			found = o
-		}
-	}
-	return found
-}
-
-// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request does
-// not fulfill the cluster's request to unfence a node, because it might only turn on the power.
-func (r Request) satisfies(other Request) bool {
-	switch {
-	case !other.isFromCluster():
-		return r.Action == other.Action
-	case other.Action == "on":
-		return r.Action == "on" && r.isFromCluster()
-	}
-	return r.Action != "on"
 }
 
 // recentSuccess returns a successful result for a request whose target has just been fenced. The cluster can make such
@@ -466,10 +440,15 @@ func (c *Coordinator) finish(m callContext, o *op, why string) {
 	for i, req := range append([]Request{o.req}, o.joined...) {
 		e := failure(req, why, m.wall)
 		e.Delegate, e.Joined, e.BootID = o.node, i > 0, c.bootID(m, o)
-		if why == "" {
-			e.State, e.Device, e.Back = StateSuccess, o.levels[0].decisiveDevice(), c.hasEscaped(m, o)
-		} else {
+		switch {
+		case why != "":
 			e.Cause = string(o.cause)
+		case c.hasMissedItsBoot(m, o, req):
+			e.Cause = string(Withdrawn)
+			e.Why = "an earlier fencing had already restarted " + req.Target + ", and no device has acted since; " +
+				"repeat the request to fence it again"
+		default:
+			e.State, e.Device, e.Back = StateSuccess, o.levels[0].decisiveDevice(), c.hasEscaped(m, o)
 		}
 		c.log.inTransit = append(c.log.inTransit, e)
 		m.event(e)

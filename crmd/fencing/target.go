@@ -15,6 +15,8 @@ type Target struct {
 	BootID string
 	// BootedAt is when the node was last seen to have rebooted, or 0. It is used if a boot ID is missing.
 	BootedAt time.Duration
+	// EnteredAt is when the node last entered the ring, or 0.
+	EnteredAt time.Duration
 	// UpSince is a time since which the node is known to have been up without rebooting. The node may have booted
 	// earlier than that. UpSince is valid only if HasUpSince is set.
 	UpSince    time.Duration

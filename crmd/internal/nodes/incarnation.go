@@ -150,6 +150,9 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
+// EnteredAt returns when the node last entered the ring, or 0 if this controller has never seen it there.
+func (r *Record) EnteredAt() time.Duration { return r.identity.enteredAt }
+
 // UpSince returns the earliest time at which the node's latest known boot was certainly running. The latest known
 // boot is that of the node's most recent controller. The mark is unset if no such time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+func configWithDeviceDelay(delay string) string {
+	return strings.Replace(fencedConfig(), `<nvpair id="fi1"`,
+		`<nvpair id="delay" name="pcmk_delay_base" value="`+delay+`"/><nvpair id="fi1"`, 1)
+}
+
+// The node is cut off for 6 s during the fencing delay, and returns without a reboot. The request still applies to it.
+func TestTerminateSurvivesShortPartition(t *testing.T) {
+	withControl(t, "partition", func(t *testing.T, isCutOff bool) {
+		c := formedCluster(t, 1, configWithDeviceDelay("15s"))
+		target := c.nodes[(c.dc().i+1)%3]
+		c.setAttr(target.name, "terminate", "true")
+		if isCutOff {
+			c.split(map[int]int{target.i: 1})
+			c.runFor(6 * time.Second)
+			c.heal()
+		}
+		c.runFor(20 * time.Minute)
+		if c.fenced[target.name] != 1 {
+			t.Errorf("%s was fenced %d times, want once; terminate is %q",
+				target.name, c.fenced[target.name], c.attrOf(target.name, "terminate"))
+		}
+	})
+}
+
+// An administrator confirms that a lost node is down and boots it at once, while the cluster keeps retrying a broken
+// device and the DC's controller restarts. The repaired device must not act on the new boot.
+func TestConfirmedNodeIsNotFencedAfterItsBoot(t *testing.T) {
+	for seed := range uint64(12) {
+		c := formedCluster(t, 7*seed+1, configWithDeviceDelay([]string{"0s", "5s", "15s"}[seed%3]))
+		lost := c.nodes[c.rng.IntN(3)]
+		works := false
+		c.fenceOK = func(string) bool { return works }
+		c.crash(lost.i)
+		c.runFor(3*time.Second + c.jitter(40*time.Second))
+		via := c.nodes[(lost.i+1+c.rng.IntN(2))%3]
+		via.handleEvent(step.ConfirmFenced{Token: 7777, Node: lost.name})
+		c.waitFor("the reply", time.Minute, func() bool { _, ok := via.replies[7777]; return ok })
+		if err := via.replies[7777]; err != nil {
+			c.fatalf("the confirmation failed: %v", err)
+		}
+		c.runFor(c.jitter(50 * time.Millisecond))
+		if seed%2 == 0 {
+			c.killCRM(c.dc().i, 100*time.Millisecond)
+		}
+		c.runFor(time.Second + c.jitter(3*time.Second))
+		works = true
+		c.boot(lost.i)
+		c.runFor(2 * time.Minute)
+		if len(c.fenced) != 0 || !c.allRunning() {
+			c.fatalf("fenced: %v, all resources run: %v", c.fenced, c.allRunning())
+		}
+	}
+}

@@ -1,0 +1,63 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import "strings"
+
+// This file decides when a request shares the result of an operation that is already in progress.
+
+// join makes a request share the result of the operation.
+func (o *op) join(m callContext, req Request) {
+	req.joinedAt = m.now
+	o.joined = append(o.joined, req)
+}
+
+// findEquivalent finds a fencing operation in progress that satisfies the request. It returns
+// nil if there is none. An operation does not qualify if the target has rebooted since the
+// operation was requested. For the cluster's own requests, "off" and "reboot" are equivalent.
+func (c *Coordinator) findEquivalent(m callContext, req Request) (found *op) {
+	for _, o := range c.sortedOps() {
+		switch {
+		case !strings.EqualFold(o.req.Target, req.Target):
+		case req.isClientPowerOff() && o.req.Action == "reboot":
+			found = nil // Do not join an earlier power-off, because this reboot would undo it.
+		case found == nil && !c.hasEscaped(m, o) && o.req.satisfies(req) && !c.isTooLateToShare(m, o, req):
+			found = o
+		}
+	}
+	return found
+}
+
+// satisfies reports whether executing r also fulfills another request for the same target. A client's "on" request does
+// not fulfill the cluster's request to unfence a node, because it might only turn on the power.
+func (r Request) satisfies(other Request) bool {
+	switch {
+	case !other.isFromCluster():
+		return r.Action == other.Action
+	case other.Action == "on":
+		return r.Action == "on" && r.isFromCluster()
+	}
+	return r.Action != "on"
+}
+
+// isTooLateToShare reports whether a client's request may be about a later boot than the one that an operation ends. A
+// machine can boot before its fence agent answers, and its new boot ID is unknown until its controller has started.
+//
+// The cluster's own requests can still share the operation. They are about resources, which need a controller.
+func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
+	if req.isFromCluster() || o.spansBoots() || len(o.levels) == 0 {
+		return false
+	}
+	if st := o.levels[0].currentStep(); st != nil && st.lenient {
+		return true // The power is being restored.
+	}
+	runs := c.log.attemptsOf(o.req.ID)
+	return len(runs) > 0 && c.target(m, o.req.Target).EnteredAt > runs[0].began
+}
+
+// hasMissedItsBoot reports whether a client's request has joined an operation after the target had already rebooted. That
+// can turn out later, when the target's controller reports its uptime.
+func (c *Coordinator) hasMissedItsBoot(m callContext, o *op, req Request) bool {
+	return !req.isFromCluster() && req.joinedAt > 0 && c.hasEscaped(m, o) && c.target(m, req.Target).wasUpAt(req.joinedAt)
+}
