@@ -216,6 +216,7 @@ func (t *transitions) countFailure(uuid, node, rsc, op string, interval time.Dur
 		if t.Options.Bool("start-failure-is-fatal") {
 			value = "INFINITY"
 		}
+		t.noteFailedGuestStart(rsc)
 	case op == "stop":
 		value = "INFINITY"
 	default:

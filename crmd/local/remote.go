@@ -114,7 +114,7 @@ func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	}
 	runs, r := !history.Failed(res, 0), l.remotes[op.Resource]
 	if !runs && op.Action == "start" {
-		l.noteFailedConnect(op)
+		l.noteFailedConnect(op.Resource)
 	}
 	switch asked := l.lastRequested[op.Resource]; {
 	case op.Interval > 0:

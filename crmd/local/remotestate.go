@@ -34,7 +34,7 @@ func (l *Node) writeRemoteState(r *remote) {
 	state := view.RemoteState(r.name, append(status.MachineAttrs(r.address, r.container),
 		"in_ccm", "true", "absent", "false", status.UnprobedAttr, strings.Join(l.unprobedOn(r), " "))...)
 	if r.guest {
-		document.Set(state, status.ConnectFailedAttr, "false")
+		document.Set(state, status.StartFailedAttr, "false")
 	}
 	l.restoreRemoteAttrs(r)
 	l.ownWrite(statusUpdate(state), func(_ cib.Version, err error) { whole = err == nil })
@@ -197,15 +197,10 @@ func (l *Node) unprobedOn(r *remote) []string {
 	return slices.Compact(names)
 }
 
-// noteFailedConnect records a failed attempt to connect to a guest node in [status.ConnectFailedAttr].
-//
-// It also clears the node's clean-disconnect flag, so that the guest counts as lost. The same applies to a guest that is
-// still recorded as connected, because the former holder of its connection was lost.
-func (l *Node) noteFailedConnect(op lrmd.Op) {
-	name := op.Resource
-	if op.Params["CRM_meta_container"] != "" {
-		l.ownWrite(statusUpdate(view.RemoteState(name, status.ConnectFailedAttr, "true")), nil)
-	}
+// noteFailedConnect clears a guest node's clean-disconnect flag after a failed attempt to
+// reconnect. The guest then counts as lost. The same applies to a guest that is still recorded as
+// connected, because the former holder of its connection was lost.
+func (l *Node) noteFailedConnect(name string) {
 	recorded := l.NodeState(name)
 	clean := document.Get(document.Child(recorded, "lrm"), status.CleanDisconnectAttr)
 	lostHolder := clean == "" && document.Get(recorded, status.ContainerAttr) != "" &&

@@ -38,9 +38,9 @@ ran n1 far start rc=1 last-rc-change=1800000000`
 // the last time. The connection's history cannot show that, because its failures may have expired.
 func TestResourceDoesNotWaitForGuestThatFailedToConnect(t *testing.T) {
 	for state, start := range map[string]string{
-		`absent="true" node_fenced="1" connect_failed="false"`: "p_start_0@g",
-		`absent="true" node_fenced="1" connect_failed="true"`:  "p_start_0@n2",
-		`absent="false" node_fenced="0" connect_failed="true"`: "p_start_0@n2",
+		`absent="true" node_fenced="1" start_failed="false"`: "p_start_0@g",
+		`absent="true" node_fenced="1" start_failed="true"`:  "p_start_0@n2",
+		`absent="false" node_fenced="0" start_failed="true"`: "p_start_0@n2",
 	} {
 		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
@@ -59,10 +59,25 @@ func TestGuestThatMayRunResourceIsProbedAfterFailedConnection(t *testing.T) {
 		w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
 primitive p
 location l p n2 100
-xml status <node_state id="g" uname="g" remote_node="true" connect_failed="true" `+state+`/>
+xml status <node_state id="g" uname="g" remote_node="true" start_failed="true" `+state+`/>
 ran n1 vm start
 ran n2 vm monitor rc=7
 `)
 		w.checkOrder(t, "p_monitor_0@g", "p_start_0@n2")
 	}
+}
+
+// Only a fencing records that a guest without history runs nothing. Until then, every plan would wait for the guest.
+func TestGuestThatHasNeverAnsweredIsFenced(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", `primitive vm meta.remote-node=g
+primitive p
+location first p g 200
+location second p n2 100
+xml status <node_state id="g" uname="g" remote_node="true" start_failed="true"/>
+ran n1 vm start
+ran n2 vm monitor rc=7
+ran n1 g start type=remote container=vm rc=1
+`)
+	w.checkOrder(t, "vm_stop_0@n1", "stonith-g-reboot@g")
+	w.checkOrder(t, "stonith-g-reboot@g", "p_start_0@n2")
 }

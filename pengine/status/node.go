@@ -50,9 +50,10 @@ type Node struct {
 	// fenced since. It stays set if the node that held the connection is lost.
 	// It is also set if the node was disconnected with Unprobed resources.
 	RemoteInUse bool
-	// isIdleAndUnreachable is set if a guest node has [ConnectFailedAttr], and can run no resources other than those in
-	// its history.
-	isIdleAndUnreachable bool
+	// startFailed is the value of a guest node's [StartFailedAttr].
+	startFailed bool
+	// isKnownIdle is set if a remote or guest node is disconnected, and can run no resources other than those in its history.
+	isKnownIdle bool
 	// Unprobed lists the history IDs of the resources that may be active on the node even if they
 	// have no history there. See [UnprobedAttr] and [activelist.Attr].
 	Unprobed []string

@@ -24,9 +24,9 @@ const KindAttr = "kind"
 // ContainerAttr is an attribute of a guest node's node_state. It names the container that the node's history describes.
 const ContainerAttr = "container"
 
-// ConnectFailedAttr is an attribute of a guest node's node_state. It is true if the latest attempt to connect has failed.
-// Unlike the failure in the connection's history, it does not expire.
-const ConnectFailedAttr = "connect_failed"
+// StartFailedAttr is an attribute of a guest node's node_state. It is true if a start of the guest's container or
+// connection has failed since the guest was last connected. Unlike the failure in the resource's history, it does not expire.
+const StartFailedAttr = "start_failed"
 
 // unpackRecordedRemotes creates the remote nodes that appear in the status section but are no longer configured.
 // Deleting a node from the configuration does not stop its resources. The cluster therefore tracks the node until its
@@ -98,9 +98,9 @@ func (c *Cluster) IsUntracked(n *Node) bool {
 // were done on every attempt and the node were powered off, the resources that prefer it would stay stopped for as
 // long as the cluster keeps trying.
 //
-// A guest is expected to answer when its container starts, so it awaits its connection only after a failed attempt. It
-// must also be known to be idle, because resources could otherwise start elsewhere without a probe in the guest. A bundle's
-// replica never awaits its connection, because its resource cannot run anywhere else.
+// A guest is expected to answer when its container starts, so it awaits its connection only after a failed start. It
+// must also be known to be idle or be about to be fenced, because resources could otherwise start elsewhere without a
+// probe in the guest.
 //
 // A node that already runs resources does not wait for its connection, because those resources would otherwise be
 // moved away. Healthy unmanaged resources are ignored here, since they never move.
@@ -111,9 +111,17 @@ func (n *Node) AwaitsConnection() bool {
 
 func (n *Node) awaitsConnection(connection *Resource) bool {
 	if n.IsGuest() {
-		return n.isIdleAndUnreachable && !connection.Launcher.Is(ReplicaContainer)
+		return n.startFailed && (n.isKnownIdle || n.RemoteReset)
 	}
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
+}
+
+// fenceUnansweredGuest fences a guest node whose connection has failed to start, unless the guest is known to be idle. That
+// restarts the container, as the failure does anyway. The fencing also records that the guest runs nothing.
+func (c *Cluster) fenceUnansweredGuest(n *Node) {
+	if n.IsGuest() && n.startFailed && !n.isKnownIdle && n.Connection.Is(Managed) && n.Connection.Is(Failed) {
+		c.FenceNode(n, "its connection failed to start", false)
+	}
 }
 
 // HistoryLost reports whether a remote node may be running resources that the status

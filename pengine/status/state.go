@@ -56,6 +56,7 @@ func (c *Cluster) unpackStatus() {
 				n.applyStandbyAndMaintenance() // Pacemaker ignores the permanent attributes of a node without a node_state.
 			}
 		}
+		c.fenceUnansweredGuest(n)
 		if n.Unclean && c.isUnknownButUnused(n) {
 			n.Unclean = false
 		}
@@ -146,7 +147,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		}
 		isInUse := !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
 		n.RemoteInUse = n.RemoteTracked && isInUse
-		n.isIdleAndUnreachable = value.True(document.Get(e, ConnectFailedAttr)) && document.Get(e, "absent") != "" && !isInUse
+		n.isKnownIdle = document.Get(e, "absent") != "" && !isInUse
+		n.startFailed = value.True(document.Get(e, StartFailedAttr))
 		return
 	}
 	c.unpackActiveList(n, e)
