@@ -36,6 +36,9 @@ func (b *Book) requestFencing(ev step.Fence) error {
 	call := fenceCall{token: ev.Token, req: req}
 	if n := b.Peers.ByName(ev.Node); n != nil {
 		call.boot, call.controller = b.Record(n).Boot(), n.Member
+		if n.Online() { // For an absent node, this node's knowledge may stay older or newer than the DC's.
+			req.BootID = call.boot
+		}
 	}
 	b.fences[req.ID] = call
 	if b.DC != (messaging.MemberID{}) {

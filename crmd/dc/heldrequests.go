@@ -31,7 +31,7 @@ const (
 type heldRequest struct {
 	fencing.Request
 	needs cib.Version // the configuration that the client's node has seen
-	boot  string      // the target's boot ID when the request arrived
+	boot  string      // the target's boot ID when the request was made, or else when it arrived
 	until time.Duration
 }
 
@@ -54,11 +54,11 @@ func (f *fencer) onFenceRequest(msg *wire.FenceRequest) {
 		ID: msg.ID, Target: msg.Target, Action: msg.Action, Client: msg.Client, Origin: msg.Origin, Timeout: timeout,
 		Delay: max(msg.Delay, 0), NoDelay: msg.Delay < 0,
 	}
-	f.admitRequest(req, cib.Version{AdminEpoch: msg.AdminEpoch, Epoch: msg.Epoch})
+	f.admitRequest(req, cib.Version{AdminEpoch: msg.AdminEpoch, Epoch: msg.Epoch}, msg.BootID)
 }
 
-// admitRequest starts, holds or refuses a client's request.
-func (f *fencer) admitRequest(req fencing.Request, needs cib.Version) {
+// admitRequest starts, holds or refuses a client's request. The boot argument is the target's boot as the client's node knew it, or "".
+func (f *fencer) admitRequest(req fencing.Request, needs cib.Version, boot string) {
 	hasSameTarget := func(h heldRequest) bool { return strings.EqualFold(h.Target, req.Target) }
 	switch {
 	case slices.ContainsFunc(f.held, func(h heldRequest) bool { return h.ID == req.ID }):
@@ -75,8 +75,8 @@ func (f *fencer) admitRequest(req fencing.Request, needs cib.Version) {
 	case len(f.held) >= maxHeldRequests:
 		f.refuse(req, "too many fencing requests are waiting; try again")
 	default:
-		h := heldRequest{Request: req, needs: needs, until: f.Now.Mono + maxRequestHold}
-		if n := f.Peers.ByName(req.Target); n != nil {
+		h := heldRequest{Request: req, needs: needs, until: f.Now.Mono + maxRequestHold, boot: boot}
+		if n := f.Peers.ByName(req.Target); n != nil && boot == "" {
 			h.boot = f.Record(n).Boot()
 		}
 		f.held = append(f.held, h)
@@ -90,7 +90,7 @@ func (f *fencer) releaseRequests() {
 		h := f.held[0]
 		n := f.Peers.ByName(h.Target)
 		switch {
-		case f.hasBegun(h.ID), h.Action == "reboot" && f.coordinator.TakesDown(h.Target):
+		case f.hasBegun(h.ID), h.Action == "reboot" && f.coordinator.WouldShare(h.Request):
 			f.startFencing(h.Request) // The request shares the result of a running operation.
 		case h.Action == "reboot" && n != nil && f.Record(n).Outlived(h.boot):
 			f.refuse(h.Request, h.Target+" has restarted since the request, and no device confirmed the fencing")

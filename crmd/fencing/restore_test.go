@@ -24,3 +24,21 @@ func TestRebootRestoresPowerDespiteSharedDeviceTimeout(t *testing.T) {
 		t.Errorf("got %+v, want the power of node2 to be restored with device a", next)
 	}
 }
+
+// The machine may boot as soon as its power returns, so a client's request is then about the new boot.
+func TestClientDoesNotShareRebootThatRestoresPower(t *testing.T) {
+	runners := []Runner{{Name: "node1"}}
+	c := NewLog().Coordinator(ids("run"))
+	client := Request{ID: "2", Target: "node2", Action: "reboot", Client: "stonith_admin"}
+	cluster := Request{ID: "1", Target: "node2", Action: "reboot", Client: Controller + ".1"}
+	run := c.Start(0, time.Time{}, cluster, parseLevels("a,b"), runners).Runs[0]
+	for range 2 {
+		if !c.WouldShare(client) {
+			t.Errorf("the client does not share the operation while %s switches the node off", run.Device.ID)
+		}
+		run = c.Answered(0, time.Time{}, Answer{ID: run.ID, OK: true}, runners).Runs[0]
+	}
+	if c.WouldShare(client) || !c.WouldShare(cluster) {
+		t.Errorf("during the action %q, only the cluster's request should share the operation", run.Action)
+	}
+}

@@ -13,6 +13,11 @@ func (o *op) join(m callContext, req Request) {
 	o.joined = append(o.joined, req)
 }
 
+// WouldShare reports whether a request would share the result of an operation in progress instead of beginning its own.
+func (c *Coordinator) WouldShare(req Request) bool {
+	return c.findEquivalent(callContext{}, req) != nil
+}
+
 // findEquivalent finds a fencing operation in progress that satisfies the request. It returns
 // nil if there is none. An operation does not qualify if the target has rebooted since the
 // operation was requested. For the cluster's own requests, "off" and "reboot" are equivalent.

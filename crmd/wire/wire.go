@@ -185,6 +185,9 @@ type FenceRequest struct {
 	// AdminEpoch and Epoch give the version of the sender's CIB. Releases up to 70c3bf3 neither set nor read them.
 	AdminEpoch uint64 `codec:",omitempty"`
 	Epoch      uint64 `codec:",omitempty"`
+	// BootID is the target's boot at the time of a client's request, if the target was a member then. The request may
+	// reach the DC only after the target has rebooted. Releases up to 70c3bf3 neither set nor read it.
+	BootID string `codec:",omitempty"`
 }
 
 // A FenceRun orders a node to run a fence device.
