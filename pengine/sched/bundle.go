@@ -155,8 +155,10 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	if rep.child == nil {
 		return
 	}
+	// An instance that waited for a failing replica would hold up the promotion of the other instances.
+	isFailing := rep.Node != nil && !rep.Node.Online && rep.Node.AwaitsConnection()
 	for _, a := range rep.child.allowed.list() {
-		if a.node != rep.Node {
+		if a.node != rep.Node || isFailing {
 			a.set(-infinity, s.cause(CauseContainer, "", rep.container))
 		} else if rep.child.resourceOverThreshold(a.node) == nil && !rep.child.has(lacksTicket) {
 			a.set(infinity, s.cause(CauseContainer, "", rep.container))

@@ -81,3 +81,17 @@ ran n1 g start type=remote container=vm rc=1
 	w.checkOrder(t, "vm_stop_0@n1", "stonith-g-reboot@g")
 	w.checkOrder(t, "stonith-g-reboot@g", "p_start_0@n2")
 }
+
+// The container of b-1 is about to start again after a failed attempt. The promotion on b-0 must not depend on that.
+func TestPromotionDoesNotWaitForFailingReplica(t *testing.T) {
+	w := scheduleOnTwoNodes(t, "", `bundle b podman.image=i podman.replicas=2 podman.promoted-max=1 network.control-port=9999
+  primitive p
+`+strings.Replace(runningReplicas, `uname="b-1" remote_node="true" in_ccm="true" absent="false"`,
+		`uname="b-1" remote_node="true" in_ccm="false" absent="true" node_fenced="1" start_failed="true"`, 1)+`
+ran n1 b-1 stop type=remote container=b-podman-1
+ran n1 b-podman-1 stop
+`)
+	if _, ok := w["p_promote_0@b-0"]; !ok || w.waits("p_promote_0@b-0", "b-1_start_0@n1", map[string]bool{}) {
+		t.Errorf("the promotion is missing, or waits for the connection: %v", w)
+	}
+}

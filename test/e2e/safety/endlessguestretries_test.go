@@ -13,7 +13,7 @@ func TestServiceLeavesGuestWhoseContainerNoLongerStarts(t *testing.T) {
 		crash  = `|sh sed -i 's/^start)$/& if [ $r = vm ]; then sleep 5; note fails; exit 1; fi/' ocf/test/traced; ` +
 			"kill -9 $(cat up.vm.*)|event stop vm"
 	)
-	steps := crash + startsOrIsShownAsBlocked("up.svc.node*")
+	steps := crash + "|file up.svc.node*"
 	runWalkCases(t, map[string]string{
 		"control":   config + steps,
 		"expiry":    config + "rsc_defaults failure-timeout=6s" + steps,
@@ -22,18 +22,18 @@ func TestServiceLeavesGuestWhoseContainerNoLongerStarts(t *testing.T) {
 }
 
 // The promoted replica of a bundle crashes, and its daemon is unreachable after each later start. The healthy replica must
-// be promoted, or the status must show what blocks the promotion.
+// be promoted.
 func TestPromotionLeavesReplicaThatNoLongerAnswers(t *testing.T) {
 	const (
 		config = tracedDatabase + databaseBundle
 		crash  = `|file top.db.box-podman-0*|sh sed -i 's/^start)$/& ` +
 			`if [ "$ip" = 127.0.0.21 ]; then ip=127.0.0.99; fi/' ocf/heartbeat/podman; ` +
-			"kill -9 $(cat up.box-podman-0.*)|event stop box-podman-0|wait 45000"
+			"kill -9 $(cat up.box-podman-0.*)|event stop box-podman-0"
 	)
-	steps := crash + startsOrIsShownAsBlocked("top.db.box-podman-1*")
+	steps := crash + "|file top.db.box-podman-1*"
 	const withoutPreference = "|crm configure delete lead|idle"
 	runWalkCases(t, map[string]string{
-		"control":              config + withoutPreference + crash + "|file top.db.box-podman-1*",
+		"control":              config + withoutPreference + steps,
 		"expiry":               config + "rsc_defaults failure-timeout=20s" + withoutPreference + steps,
 		"not fatal":            config + "property start-failure-is-fatal=false" + withoutPreference + steps,
 		"preferred by default": config + steps,
@@ -62,8 +62,8 @@ func TestServiceLeavesUnreachableGuestAfterLossOfHost(t *testing.T) {
 		"location host vm 100: node3\n" + tracedService + "location far svc 200: g\n"
 	const loss = `|sh sed -i 's/-address $ip/-address 127.0.0.99/' ocf/test/traced|off 3|event fenced node3`
 	runWalkCases(t, map[string]string{
-		"in use": config + "rsc_defaults failure-timeout=6s" + loss + startsOrIsShownAsBlocked("up.svc.node*"),
+		"in use": config + "rsc_defaults failure-timeout=6s" + loss + "|file up.svc.node*",
 		"idle": config + "location home svc 300: node3\nrsc_defaults failure-timeout=6s" + loss +
-			startsOrIsShownAsBlocked("up.svc.node*"),
+			"|file up.svc.node*",
 	})
 }

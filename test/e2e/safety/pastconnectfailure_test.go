@@ -46,8 +46,8 @@ func TestServiceAvoidsGuestThatHasNeverAnswered(t *testing.T) {
 			"|start 1|start 2|start 3|online|crm configure property stop-all-resources=false|event start vm"
 	)
 	failover := breakage + "|load " + guest + "location away vm -inf: node1|event stop vm|off 1|event fenced node1" +
-		startsOrIsShownAsBlocked("up.svc.*")
-	coldStart := restart + startsOrIsShownAsBlocked("up.svc.*")
+		"|file up.svc.*"
+	coldStart := restart + "|file up.svc.*"
 	runWalkCases(t, map[string]string{
 		"failover control":     config + failover,
 		"failover expiry":      config + expiry + failover,

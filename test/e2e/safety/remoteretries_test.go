@@ -5,14 +5,6 @@ package safety
 
 import "testing"
 
-// startsOrIsShownAsBlocked returns a step that waits until a file matches the pattern, or until the status shows a
-// block. The step fails after about a minute, and then prints the status.
-func startsOrIsShownAsBlocked(pattern string) string {
-	return "|sh export QUORATE_ROOT=$PWD/node2; end=$(($(date +%s) + 60)); while [ $(date +%s) -lt $end ]; do " +
-		"quorate crm_mon -1rf >status; if ls " + pattern + " 2>/dev/null; then exit 0; fi; " +
-		"if grep -i block status; then exit 0; fi; sleep 1; done; cat status; quorate crm_resource --why; exit 1"
-}
-
 // An idle remote node and the holder of its connection lose power together. A service that has no history on the remote
 // node must start on a cluster node, even if the failures of the connection never ban it from all nodes.
 func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
@@ -21,8 +13,7 @@ func TestServiceStartsWhileDeadRemoteNodeIsRetried(t *testing.T) {
 		outage = "|off 4|off 3|event fenced node3"
 		expiry = config + "rsc_defaults failure-timeout=4s"
 	)
-	added := outage + "|load primitive web ocf:test:traced\nlocation webhome web 200: node1|wait 20000" +
-		startsOrIsShownAsBlocked("up.web.*")
+	added := outage + "|load primitive web ocf:test:traced\nlocation webhome web 200: node1|file up.web.*"
 	runWalkCases(t, map[string]string{
 		"control":   config + added,
 		"expiry":    expiry + added,
@@ -39,7 +30,7 @@ func TestServiceLeavesGuestThatNoLongerBoots(t *testing.T) {
 			tracedService + "location far svc 200: g\n"
 		crash = `|sh sed -i 's/-address $ip/-address 127.0.0.99/' ocf/test/traced; kill -9 $(cat up.vm.*)|event start vm`
 	)
-	steps := crash + startsOrIsShownAsBlocked("up.svc.node*")
+	steps := crash + "|file up.svc.node*"
 	runWalkCases(t, map[string]string{
 		"control":   config + steps,
 		"expiry":    config + "rsc_defaults failure-timeout=6s" + steps,
@@ -58,7 +49,7 @@ func TestFailoverAvoidsGuestThatNoLongerBoots(t *testing.T) {
 		crashes = `|sh sed -i 's/-address $ip/-address 127.0.0.99/' ocf/test/traced; kill -9 $(cat up.vm.*)|event start vm` +
 			"|off 1|event fenced node1"
 	)
-	steps := crashes + startsOrIsShownAsBlocked("up.svc.*")
+	steps := crashes + "|file up.svc.*"
 	runWalkCases(t, map[string]string{
 		"control": config + steps,
 		"expiry":  config + "rsc_defaults failure-timeout=6s" + steps,
