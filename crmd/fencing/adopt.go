@@ -37,6 +37,9 @@ func (c *Coordinator) Adopt(
 		if !req.isFromCluster() && req.Origin != "" && !m.hasRunner(req.Origin) {
 			req.dropped = clientLeftWhy
 		}
+		if e.Joined {
+			req.joinedAt = now
+		}
 		if o := c.findEquivalent(m, req); o != nil {
 			// The former DC's reason for this request is unknown, so copy the conditions for withdrawing it from the
 			// operation that it joins. If the request is withdrawn wrongly, the next scheduler run requests the

@@ -153,11 +153,12 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 	if c.log.isInTransit(req.ID) {
 		return out
 	}
-	pending := eventOf(req, StatePending)
+	pending, shared := eventOf(req, StatePending), c.findEquivalent(m, req)
+	pending.Joined = shared != nil && !req.isFromCluster() // A later DC cannot tell whether the request came in time.
 	c.log.announcing = append(c.log.announcing, pending)
 	m.event(pending)
-	if o := c.findEquivalent(m, req); o != nil {
-		o.join(m, req)
+	if shared != nil {
+		shared.join(m, req)
 		return out
 	}
 	if e, ok := c.recentSuccess(req); ok {

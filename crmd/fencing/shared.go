@@ -49,9 +49,10 @@ func (r Request) satisfies(other Request) bool {
 // isTooLateToShare reports whether a client's request may be about a later boot than the one that an operation ends. A
 // machine can boot before its fence agent answers, and its new boot ID is unknown until its controller has started.
 //
-// The cluster's own requests can still share the operation. They are about resources, which need a controller.
+// The cluster's own requests can still share the operation. They are about resources, which need a controller. So can
+// a request that was already sharing it under a former DC.
 func (c *Coordinator) isTooLateToShare(m callContext, o *op, req Request) bool {
-	if req.isFromCluster() || o.spansBoots() || len(o.levels) == 0 {
+	if req.isFromCluster() || req.joinedAt > 0 || o.spansBoots() || len(o.levels) == 0 {
 		return false
 	}
 	if st := o.levels[0].currentStep(); st != nil && st.lenient {

@@ -60,7 +60,7 @@ func (s *scheduler) hasMissedReconnection(n *node) bool {
 }
 
 // mayRetryForever reports whether failed starts might never ban a resource from all nodes, because the failures expire or
-// do not count. A reconnect_interval is a kind of failure timeout.
+// cause no ban. A reconnect_interval is a kind of failure timeout.
 func (s *scheduler) mayRetryForever(r *status.Resource) bool {
 	return r.FailureTimeoutMS > 0 || r.ReconnectMS > 0 || r.MigrationThreshold == 0 || !s.c.Options.StartFailureIsFatal
 }
