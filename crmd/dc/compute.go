@@ -54,7 +54,7 @@ func (t *transitions) maybeRunScheduler() {
 	if t.blockedBy() != "" {
 		return
 	}
-	if t.clearRemoteShutdowns() || t.dropDoubtedStatus() {
+	if t.clearRemoteShutdowns() || t.forgetFailedGuestStarts() || t.dropDoubtedStatus() {
 		return
 	}
 	t.states.syncRemoteEntries()

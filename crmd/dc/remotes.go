@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/replan"
-	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -34,20 +33,6 @@ func (t *transitions) markGuestsDown() {
 		t.states.markRemoteDown(a.OnNode, nil)
 		return true
 	})
-}
-
-// noteFailedGuestStart sets [status.StartFailedAttr] if the resource whose start has failed is the container or the
-// connection of a guest node.
-func (t *transitions) noteFailedGuestStart(rsc string) {
-	c := t.certifier.clusterState()
-	if c == nil {
-		return
-	}
-	for _, n := range c.Nodes {
-		if n.IsGuest() && (n.Connection.ID == rsc || n.Connection.Launcher.ID == rsc) {
-			t.writer.writeStatus("failed start of "+n.Name, view.RemoteState(n.Name, status.StartFailedAttr, "true"))
-		}
-	}
 }
 
 // isDone reports whether an action is done. A pseudo event is done when all of
