@@ -6,9 +6,8 @@ package dc
 import (
 	"slices"
 
-	"github.com/beevik/etree"
-
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -49,13 +48,9 @@ func (t *transitions) forgetFailedGuestStarts() (found bool) {
 	return found
 }
 
-// mayBeStartedByHand reports whether a resource is unmanaged, or is active on a node where the cluster has not started it.
+// mayBeStartedByHand reports whether a resource is unmanaged, or is known to be active only from a probe.
 func mayBeStartedByHand(c *status.Cluster, r *status.Resource) bool {
-	isStart := func(op *etree.Element) bool {
-		return slices.Contains([]string{"start", "migrate_from"}, document.Get(op, "operation"))
-	}
 	return !r.Is(status.Managed) || slices.ContainsFunc(r.ActiveOn, func(host *status.Node) bool {
-		ops, _, _ := status.SortedHistory(c.History(host.Name, r.ID))
-		return !slices.ContainsFunc(ops, isStart)
+		return document.Get(history.Last(c.History(host.Name, r.ID)), "operation") == "monitor"
 	})
 }
