@@ -167,6 +167,12 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s.wroteWithoutMajority(m, latest) && !s.wroteWithOtherNodeList(m, latest)
 	})
+	// A write that changed nothing outranks the earlier writes of a majority, as it would if it had a stamp.
+	repeated := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Repeated.Major })
+	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
+		own := s[m].Record
+		return !own.Written.withoutMajority() && own.lastWriteTerm().compare(s[repeated[0]].Record.Repeated) < 0
+	})
 	// In a two-node cluster, prefer a document that was written while the other node ran no replica ("weak" writes;
 	// see [stamp]). This is safe even if the other document has more writes in the same term, because those extra
 	// writes were never acknowledged. To be acknowledged, they would have had to be applied on both nodes, and a node

@@ -228,12 +228,15 @@ func (c *Core) noteHeldChange() {
 // document win a merge against the documents of absent replicas. It is therefore safe only if the member that made
 // the write has all acknowledged writes, which [Core.onConfirm] checks.
 func (c *Core) stampWeak() {
-	// In a two-node cluster, advance the document's [stamp] to the last proposed term. Otherwise the other node could
-	// win a merge with writes from that term that this node never received. Those writes can be discarded: no
-	// majority has acknowledged them, because a majority needs both nodes.
-	written, promised := &c.record.Written, term{Major: c.record.Promised.Major}
-	if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
-		*written = stamp{Term: promised}
+	// Advance the document's [stamp] to its latest major term. Otherwise an absent node could win a merge with a write from
+	// an earlier term that no majority has acknowledged.
+	written, latest := &c.record.Written, term{Major: c.record.lastMajor()}
+	if len(c.auth.nodes) <= 2 {
+		// The same goes for the writes of the last proposed term that this node never received, because a majority needs both nodes.
+		latest.Major = c.record.Promised.Major
+	}
+	if written.Term.compare(latest) < 0 {
+		*written = stamp{Term: latest}
 	}
 	written.Weak++
 	c.auth.stamped = true
