@@ -305,7 +305,7 @@ func (c *Core) onConfirm(from messaging.MemberID, m message) {
 		c.stampUnchanged(from)
 	}
 	if s == standingWeak && (m.Stamp || m.Repeat) && !c.auth.stamped {
-		c.stampWeak()
+		c.stampWeak(m.Stamp)
 	}
 	c.persist()
 	if from != c.self {

@@ -227,13 +227,18 @@ func (c *Core) noteHeldChange() {
 // stampWeak counts a write that was made with quorum but outside any term (see stamp.Weak). This can make the
 // document win a merge against the documents of absent replicas. It is therefore safe only if the member that made
 // the write has all acknowledged writes, which [Core.onConfirm] checks.
-func (c *Core) stampWeak() {
-	// Advance the document's [stamp] to its latest major term. Otherwise an absent node could win a merge with a write from
-	// an earlier term that no majority has acknowledged.
-	written, latest := &c.record.Written, term{Major: c.record.lastMajor()}
-	if len(c.auth.nodes) <= 2 {
-		// The same goes for the writes of the last proposed term that this node never received, because a majority needs both nodes.
+func (c *Core) stampWeak(isChange bool) {
+	written, latest := &c.record.Written, term{}
+	switch {
+	case len(c.auth.nodes) <= 2:
+		// Advance the document's [stamp] to the last proposed term. Otherwise the other node could win a merge with
+		// writes from that term that this node never received. Those writes can be discarded: no majority has
+		// acknowledged them, because a majority needs both nodes.
 		latest.Major = c.record.Promised.Major
+	case isChange:
+		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win. A write
+		// that changed nothing keeps its term, because it must not outrank the weak writes of an absent node.
+		latest.Major = c.record.lastMajor()
 	}
 	if written.Term.compare(latest) < 0 {
 		*written = stamp{Term: latest}
