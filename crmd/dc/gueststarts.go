@@ -4,10 +4,7 @@
 package dc
 
 import (
-	"slices"
-
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/history"
 	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -50,7 +47,5 @@ func (t *transitions) forgetFailedGuestStarts() (found bool) {
 
 // mayBeStartedByHand reports whether a resource is unmanaged, or is known to be active only from a probe.
 func mayBeStartedByHand(c *status.Cluster, r *status.Resource) bool {
-	return !r.Is(status.Managed) || slices.ContainsFunc(r.ActiveOn, func(host *status.Node) bool {
-		return document.Get(history.Last(c.History(host.Name, r.ID)), "operation") == "monitor"
-	})
+	return !r.Is(status.Managed) || c.IsFoundByProbe(r)
 }

@@ -141,15 +141,18 @@ func (s *scheduler) awaitUnknownGuests() {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
-		if n.RemoteFenced {
+		// A guest that may have booted unseen delays starts only while the plan finds out more. If it blocked them,
+		// no resource could fail over while an idle guest is in maintenance.
+		unreachable := !n.RemoteFenced && s.keepsRunningUnconnected(n)
+		isOutdated := !unreachable && s.c.MayHaveBootedUnseen(n)
+		if n.RemoteFenced && !isOutdated {
 			continue
 		}
-		proofs := s.actionsProvingGuestDown(n)
-		unreachable := s.keepsRunningUnconnected(n)
+		proofs := s.actionsProvingGuestDown(n, isOutdated)
 		if len(proofs) == 0 && !unreachable {
 			continue
 		}
-		waiting := activationsOfUnprobed(s.rscs, n, nil)
+		waiting := activationsOfUnprobed(s.rscs, n, isOutdated, nil)
 		if len(waiting) == 0 {
 			continue
 		}
@@ -208,8 +211,8 @@ func (s *scheduler) keepsRunningUnconnected(n *node) bool {
 }
 
 // actionsProvingGuestDown returns the actions that must succeed to prove that a guest node is
-// down.
-func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
+// down. If the guest's history is outdated, a restart of its container counts too.
+func (s *scheduler) actionsProvingGuestDown(n *node, isOutdated bool) []*action {
 	for _, op := range []string{"off", "reboot"} {
 		if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && n.RemoteReset {
 			return []*action{f}
@@ -217,7 +220,7 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	}
 	l := s.of[n.Connection.Launcher]
 	proofs, _ := l.actionsProvingStopped()
-	if n.Online {
+	if n.Online && (!isOutdated || l.Is(status.Migratable)) {
 		return proofs
 	}
 	for _, stop := range l.findTask(taskStop, nil, false) {
@@ -229,17 +232,17 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 }
 
 // activationsOfUnprobed collects the start and promote actions of resources that might already be
-// running in a guest node.
-func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*action {
+// running in a guest node. It ignores the guest's history if that is outdated.
+func activationsOfUnprobed(list []*rsc, guest *node, isOutdated bool, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
-			actions = activationsOfUnprobed(r.children, guest, actions)
+			actions = activationsOfUnprobed(r.children, guest, isOutdated, actions)
 			continue
 		}
 		if r.InBundle() && !r.mayBeActiveOn(guest) {
 			continue
 		}
-		if r.knownOn(guest) || r.cannotRunInGuest() || r.s.c.IsRecordedStopped(r.Resource, guest) {
+		if r.cannotRunInGuest() || !isOutdated && (r.knownOn(guest) || r.s.c.IsRecordedStopped(r.Resource, guest)) {
 			continue
 		}
 		mayBeReported := r.isReportedBy(guest) || r.s.c.IsUntracked(guest) && r.mayHaveBeenAllowedOn(guest)

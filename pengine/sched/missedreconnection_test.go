@@ -4,6 +4,7 @@
 package sched_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -94,4 +95,16 @@ ran n1 b-podman-1 stop
 	if _, ok := w["p_promote_0@b-0"]; !ok || w.waits("p_promote_0@b-0", "b-1_start_0@n1", map[string]bool{}) {
 		t.Errorf("the promotion is missing, or waits for the connection: %v", w)
 	}
+}
+
+// The guest was fenced before its container last started, so it may run anything that was started by hand.
+func TestStartWaitsForGuestThatMayHaveBootedUnseen(t *testing.T) {
+	const (
+		state = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1" start_failed="%t"/>`
+		rest  = "\nprimitive p\nlocation l p n2 100\nran n2 vm monitor rc=7\n"
+	)
+	found := "primitive vm meta.remote-node=g meta.target-role=Stopped\n" + fmt.Sprintf(state, false) + rest + "ran n1 vm monitor"
+	scheduleOnTwoNodes(t, "", found).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
+	unprobed := "primitive vm meta.remote-node=g\n" + fmt.Sprintf(state, true) + rest
+	scheduleOnTwoNodes(t, "", unprobed).checkOrder(t, "vm_monitor_0@n1", "p_start_0@n2")
 }

@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+)
+
+// A guest and its service are stopped. In maintenance mode, an administrator starts both by hand where they last ran,
+// enables them and refreshes all resources. The service must not start a second time when the maintenance ends.
+func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
+	const (
+		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
+			"meta remote-node=g remote-addr=127.0.0.15 remote-connect-timeout=6s op monitor interval=2s\n" +
+			"location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
+		stop = "|file up.svc.vm@node2|crm resource stop svc|idle|crm resource stop vm|idle" +
+			"|crm configure property maintenance-mode=true|idle|crm resource start vm|crm resource start svc"
+		noPreference = "|crm configure delete far"
+		noDaemon     = `|sh sed -i 's/-address $ip/-address 127.0.0.99/' ocf/test/traced; echo 3 >slow.stop.vm`
+		boot         = "|crm_resource --force-start -r vm|file up.vm.node2|sh touch up.svc.vm@node2|crm resource refresh|idle" +
+			"|crm configure property maintenance-mode=false|idle|file up.svc.*"
+	)
+	runWalkCases(t, map[string]string{
+		"control":            guest + stop + boot,
+		"unreachable daemon": guest + stop + noDaemon + boot,
+		"still disabled":     guest + strings.Replace(stop, "|crm resource start vm", "", 1) + "|sh echo 3 >slow.stop.vm" + boot,
+		"no preference":      guest + stop + noPreference + boot,
+	})
+}
+
+// Neither a guest nor its service can start during a storage outage. An administrator then puts the guest's host and the
+// service in maintenance, and starts both by hand. The refresh comes last, and the service's maintenance ends while the
+// container's probe is still running. In the control, the guest's start is never attempted.
+func TestServiceWaitsForProbeOfContainerThatFailedToStart(t *testing.T) {
+	const (
+		config = tracedGuest + "location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n"
+		outage = `|sh sed -i 's/^start)$/& if [ -e outage ]; then note fails; exit 1; fi/' ocf/test/traced; touch outage; ` +
+			"kill -9 $(cat up.vm.*)|event start svc node1 fails|event start svc node2 fails|event start svc node3 fails|idle"
+		repair = "|crm node maintenance node2|crm resource maintenance svc on|idle|sh rm outage|crm_resource --force-start -r vm" +
+			"|file up.vm.node2|sh touch up.svc.vm@node2; echo 3 >slow.monitor.vm|crm resource refresh" +
+			"|crm node ready node2|crm resource maintenance svc off|idle|file up.svc.vm@node2"
+	)
+	runWalkCases(t, map[string]string{
+		"control":      config + "rsc_defaults migration-threshold=1" + outage + repair,
+		"failed start": config + outage + repair,
+		"with waiting": config + outage + strings.Replace(repair, "crm resource refresh", "crm -w resource refresh", 1),
+	})
+}
+
+// A replica of a bundle is down. In maintenance mode, an administrator starts its container, switches the promoted role
+// over to it by hand and refreshes all resources. Its host is still banned, so the cluster stops the container after the
+// maintenance. No second instance may be promoted before that.
+func TestPromotionWaitsForStopOfReplicaStartedByHand(t *testing.T) {
+	const (
+		config = tracedDatabase + "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 primitive db\n" +
+			"location host box 200: node2\nlocation second box 100: node3\nlocation away box -inf: node1\n" +
+			"|crm resource ban box node2|file top.db.box-podman-1*|idle|crm configure property maintenance-mode=true|idle"
+		repair = "|crm_resource --force-start -r box-ip-127.0.0.21|crm_resource --force-start -r box-podman-0|file up.box-podman-0.node2" +
+			"|sh rm top.db.*; touch up.db.box-podman-0@node2 top.db.box-podman-0@node2; echo 3 >slow.stop.box-podman-0" +
+			"|crm -w resource refresh|idle|crm configure property maintenance-mode=false|idle|file top.db.*"
+	)
+	runWalkCases(t, map[string]string{
+		"control":      config + "|crm resource clear box" + repair,
+		"still banned": config + repair,
+	})
+}
