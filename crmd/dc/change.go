@@ -258,10 +258,13 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 	t.noteFailure(e, canFail)
 }
 
-// noteFailure updates the fail count if a result is a failure.
+// noteFailure updates the fail count, and the state of an affected guest node, if a result is not the expected one.
 func (t *transitions) noteFailure(e event, ignore bool) {
 	if !e.failed() {
 		return
+	}
+	if e.isProbe() {
+		t.forgetIdleGuest(e.rsc)
 	}
 	name := attrs.NodeName(t.Root, e.uuid)
 	if name == "" {

@@ -11,17 +11,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// controllerWithGuest returns a DC whose CIB has the guest g. The latest operation of its container vm has succeeded.
-func controllerWithGuest(t *testing.T, startFailed, isManaged bool, operation string) *Controller {
+// controllerWithGuest returns a DC whose CIB has the guest g, which is down, and its container vm.
+func controllerWithGuest(t *testing.T, startFailed, isManaged bool) *Controller {
 	t.Helper()
 	root, err := document.Parse(fmt.Appendf(nil, `<cib validate-with="none" dc-uuid="1"><configuration><crm_config/>
 <nodes><node id="1" uname="node1"/></nodes><resources><primitive id="vm" class="ocf" provider="test" type="vm">
 <meta_attributes id="m"><nvpair id="n" name="remote-node" value="g"/><nvpair id="i" name="is-managed" value="%t"/></meta_attributes>
-</primitive></resources><constraints/></configuration><status><node_state id="g" uname="g" remote_node="true" start_failed="%t"/>
-<node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
-<lrm_resource id="vm" class="ocf" provider="test" type="vm"><lrm_rsc_op id="vm_last_0" operation="%s" interval="0"
-call-id="1" rc-code="0" op-status="0" transition-key="1:1:0:dc"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`,
-		isManaged, startFailed, operation))
+</primitive></resources><constraints/></configuration><status>
+<node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" start_failed="%t"/>
+</status></cib>`,
+		isManaged, startFailed))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +37,7 @@ func startFailedAfterWrites(d *Controller) string {
 
 func TestFailedStartOfGuestIsRecorded(t *testing.T) {
 	for resource, want := range map[string]string{"vm": "true", "g": "true", "web": "false"} {
-		d := controllerWithGuest(t, false, true, "start")
+		d := controllerWithGuest(t, false, true)
 		d.transitions.countFailure("1", "node1", resource, "start", 0, false)
 		if got := startFailedAfterWrites(d); got != want {
 			t.Errorf("after a failed start of %s, the attribute is %q, want %q", resource, got, want)
@@ -46,20 +45,30 @@ func TestFailedStartOfGuestIsRecorded(t *testing.T) {
 	}
 }
 
-func TestFailedStartIsForgottenIfGuestMayBeStartedByHand(t *testing.T) {
-	for title, tc := range map[string]struct {
-		isManaged       bool
-		operation, want string
-	}{
-		"started by the cluster": {true, "start", "true"},
-		"stopped":                {true, "stop", "true"},
-		"unmanaged":              {false, "stop", "false"},
-		"found by a probe":       {true, "monitor", "false"},
-	} {
-		d := controllerWithGuest(t, true, tc.isManaged, tc.operation)
+func TestFailedStartIsForgottenIfContainerIsUnmanaged(t *testing.T) {
+	for isManaged, want := range map[bool]string{true: "true", false: "false"} {
+		d := controllerWithGuest(t, true, isManaged)
 		delaysPlan := d.transitions.forgetFailedGuestStarts()
-		if got := startFailedAfterWrites(d); got != tc.want || delaysPlan != (tc.want == "false") {
-			t.Errorf("%s: the attribute is %q, want %q; the plan waits: %t", title, got, tc.want, delaysPlan)
+		if got := startFailedAfterWrites(d); got != want || delaysPlan == isManaged {
+			t.Errorf("with is-managed=%t, the attribute is %q, want %q; the plan waits: %t", isManaged, got, want, delaysPlan)
+		}
+	}
+}
+
+func TestIdleGuestIsForgottenIfProbeFindsItsContainer(t *testing.T) {
+	for title, tc := range map[string]struct {
+		found, inRing string
+		isKept        bool
+	}{
+		"container":           {"vm", "false", false},
+		"other resource":      {"web", "false", true},
+		"connected meanwhile": {"vm", "true", true},
+	} {
+		d := controllerWithGuest(t, true, true)
+		d.transitions.forgetIdleGuest(tc.found)
+		document.Set(d.NodeState("g"), "in_ccm", tc.inRing)
+		if isKept := startFailedAfterWrites(d) != ""; isKept != tc.isKept {
+			t.Errorf("%s: the guest's state is kept: %t, want %t", title, isKept, tc.isKept)
 		}
 	}
 }

@@ -141,18 +141,19 @@ func (s *scheduler) awaitUnknownGuests() {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
-		// A guest that may have booted unseen delays starts only while the plan finds out more. If it blocked them,
-		// no resource could fail over while an idle guest is in maintenance.
-		unreachable := !n.RemoteFenced && s.keepsRunningUnconnected(n)
-		isOutdated := !unreachable && s.c.MayHaveBootedUnseen(n)
-		if n.RemoteFenced && !isOutdated {
+		// The container may have been started by hand on a host where it is unprobed. The guest's history and fencing
+		// then describe an earlier run. The DC deletes them if a probe finds the container.
+		probes, _ := s.of[n.Connection.Launcher].actionsProvingStopped()
+		mayBeOutdated := slices.ContainsFunc(probes, (*action).isProbe)
+		if n.RemoteFenced && !mayBeOutdated {
 			continue
 		}
-		proofs := s.actionsProvingGuestDown(n, isOutdated)
+		proofs := s.actionsProvingGuestDown(n)
+		unreachable := s.keepsRunningUnconnected(n)
 		if len(proofs) == 0 && !unreachable {
 			continue
 		}
-		waiting := activationsOfUnprobed(s.rscs, n, isOutdated, nil)
+		waiting := activationsOfUnprobed(s.rscs, n, mayBeOutdated, nil)
 		if len(waiting) == 0 {
 			continue
 		}
@@ -211,8 +212,8 @@ func (s *scheduler) keepsRunningUnconnected(n *node) bool {
 }
 
 // actionsProvingGuestDown returns the actions that must succeed to prove that a guest node is
-// down. If the guest's history is outdated, a restart of its container counts too.
-func (s *scheduler) actionsProvingGuestDown(n *node, isOutdated bool) []*action {
+// down.
+func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	for _, op := range []string{"off", "reboot"} {
 		if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && n.RemoteReset {
 			return []*action{f}
@@ -220,7 +221,7 @@ func (s *scheduler) actionsProvingGuestDown(n *node, isOutdated bool) []*action 
 	}
 	l := s.of[n.Connection.Launcher]
 	proofs, _ := l.actionsProvingStopped()
-	if n.Online && (!isOutdated || l.Is(status.Migratable)) {
+	if n.Online {
 		return proofs
 	}
 	for _, stop := range l.findTask(taskStop, nil, false) {
@@ -232,17 +233,17 @@ func (s *scheduler) actionsProvingGuestDown(n *node, isOutdated bool) []*action 
 }
 
 // activationsOfUnprobed collects the start and promote actions of resources that might already be
-// running in a guest node. It ignores the guest's history if that is outdated.
-func activationsOfUnprobed(list []*rsc, guest *node, isOutdated bool, actions []*action) []*action {
+// running in a guest node. It ignores the guest's history if that may be outdated.
+func activationsOfUnprobed(list []*rsc, guest *node, mayBeOutdated bool, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
-			actions = activationsOfUnprobed(r.children, guest, isOutdated, actions)
+			actions = activationsOfUnprobed(r.children, guest, mayBeOutdated, actions)
 			continue
 		}
 		if r.InBundle() && !r.mayBeActiveOn(guest) {
 			continue
 		}
-		if r.cannotRunInGuest() || !isOutdated && (r.knownOn(guest) || r.s.c.IsRecordedStopped(r.Resource, guest)) {
+		if r.cannotRunInGuest() || !mayBeOutdated && (r.knownOn(guest) || r.s.c.IsRecordedStopped(r.Resource, guest)) {
 			continue
 		}
 		mayBeReported := r.isReportedBy(guest) || r.s.c.IsUntracked(guest) && r.mayHaveBeenAllowedOn(guest)

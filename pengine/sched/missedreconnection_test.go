@@ -97,14 +97,17 @@ ran n1 b-podman-1 stop
 	}
 }
 
-// The guest was fenced before its container last started, so it may run anything that was started by hand.
-func TestStartWaitsForGuestThatMayHaveBootedUnseen(t *testing.T) {
-	const (
-		state = `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1" start_failed="%t"/>`
-		rest  = "\nprimitive p\nlocation l p n2 100\nran n2 vm monitor rc=7\n"
-	)
-	found := "primitive vm meta.remote-node=g meta.target-role=Stopped\n" + fmt.Sprintf(state, false) + rest + "ran n1 vm monitor"
-	scheduleOnTwoNodes(t, "", found).checkOrder(t, "vm_stop_0@n1", "p_start_0@n2")
-	unprobed := "primitive vm meta.remote-node=g\n" + fmt.Sprintf(state, true) + rest
-	scheduleOnTwoNodes(t, "", unprobed).checkOrder(t, "vm_monitor_0@n1", "p_start_0@n2")
+// The guest was fenced, but its container has not been probed on n1 since a refresh. It may have been started there by hand.
+func TestStartWaitsForProbeOfFencedGuestsContainer(t *testing.T) {
+	const rest = `
+primitive p
+location l p n2 100
+ran n2 vm monitor rc=7
+xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1" start_failed="%t"/>`
+	for _, container := range []string{"", " meta.target-role=Stopped", "\nlocation h vm n2 100"} {
+		for _, startFailed := range []bool{false, true} {
+			w := scheduleOnTwoNodes(t, "", "primitive vm meta.remote-node=g"+container+fmt.Sprintf(rest, startFailed))
+			w.checkOrder(t, "vm_monitor_0@n1", "p_start_0@n2")
+		}
+	}
 }

@@ -124,23 +124,6 @@ func (c *Cluster) fenceUnansweredGuest(n *Node) {
 	}
 }
 
-// IsFoundByProbe reports whether a resource is active on a node on which its latest one-shot operation is a probe. It
-// may then have been started by hand.
-func (c *Cluster) IsFoundByProbe(r *Resource) bool {
-	return slices.ContainsFunc(r.ActiveOn, func(host *Node) bool {
-		ops, _, _ := SortedHistory(c.History(host.Name, r.ID))
-		ops = slices.DeleteFunc(ops, func(op *etree.Element) bool { return HistoryInterval(op) > 0 })
-		return len(ops) > 0 && isProbeEntry(ops[len(ops)-1])
-	})
-}
-
-// MayHaveBootedUnseen reports whether a disconnected guest's history and fencing may describe an earlier run of its
-// container. They then do not prove that the guest runs nothing.
-func (c *Cluster) MayHaveBootedUnseen(n *Node) bool {
-	container := n.Connection.Launcher
-	return n.isKnownIdle && (c.IsFoundByProbe(container) || len(container.ActiveOn) == 0 && n.AwaitsConnection())
-}
-
 // HistoryLost reports whether a remote node may be running resources that the status
 // section does not show. That is the case if the node was once connected, but the CIB
 // records no operation history, fencing or shutdown for the node.

@@ -27,6 +27,9 @@ func TestServiceInGuestBootedByHandDoesNotStartTwice(t *testing.T) {
 		"unreachable daemon": guest + stop + noDaemon + boot,
 		"still disabled":     guest + strings.Replace(stop, "|crm resource start vm", "", 1) + "|sh echo 3 >slow.stop.vm" + boot,
 		"no preference":      guest + stop + noPreference + boot,
+		"other preference":   guest + stop + noPreference + "|load location home svc 100: node1" + boot,
+		"still unmanaged": guest + stop + "|load location home svc 300: node1|crm resource unmanage vm" + boot +
+			"|never start svc node",
 	})
 }
 
