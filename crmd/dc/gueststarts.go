@@ -49,7 +49,9 @@ func (t *transitions) forgetFailedGuestStarts() bool {
 // forgetIdleGuest is called if a probe has not found a resource stopped. If that resource is the container of an idle,
 // disconnected guest, the guest may have been booted by hand. Its state is then deleted, so that it counts as unknown.
 func (t *transitions) forgetIdleGuest(rsc string) {
-	isIdle := func(name string) bool { return document.Get(t.NodeState(name), "in_ccm") == "false" && t.IsRemoteIdle(name) }
+	isIdle := func(name string) bool {
+		return document.Get(t.NodeState(name), "in_ccm") == "false" && t.IsRemoteIdle(name)
+	}
 	if !slices.ContainsFunc(t.Remotes(), isIdle) {
 		return
 	}
