@@ -200,7 +200,9 @@ func (r *rsc) withholdWhileHiddenOn(n *node, needs requirements) {
 		return
 	}
 	if prerequisites := needs.of(r); !anyYieldsTicket(prerequisites) {
-		s.withhold(r.stopsOfPrerequisites(prerequisites), warning)
+		// A guest's container may still migrate. Otherwise the guest would never be connected, and the doubt would never end.
+		movesGuest := func(a *action) bool { return n.IsGuest() && a.rsc.Resource == n.Connection.Launcher }
+		s.withhold(slices.DeleteFunc(r.stopsOfPrerequisites(prerequisites), movesGuest), warning)
 	}
 }
 

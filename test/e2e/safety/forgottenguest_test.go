@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// In maintenance mode, an administrator boots a disabled guest by hand, starts its service and refreshes all resources.
+// The service must not start elsewhere before the container has stopped.
+func TestServiceWaitsForStopOfGuestBootedByHand(t *testing.T) {
+	const (
+		guest = "primitive vm ocf:test:traced params guest=127.0.0.15 " +
+			"meta remote-node=g remote-addr=127.0.0.15 migration-threshold=1 op monitor interval=2s\n" +
+			"location only vm rule -inf: #uname ne node2\n" + tracedService + "location far svc 200: g\n|file up.svc.vm@node2" +
+			"|crm resource stop svc|idle"
+		attribute = "|crm_attribute -N g -n rack -v 1"
+		fenced    = "|sh kill -9 $(cat up.vm.node2)|event stop vm|idle|crm resource stop vm|idle"
+		stopped   = "|crm resource stop vm|idle"
+		boot      = "|crm configure property maintenance-mode=true|idle|crm resource start svc|crm_resource --force-start -r vm" +
+			"|file up.vm.node2|sh touch up.svc.vm@node2; echo 3 >slow.stop.vm"
+		refresh = "|crm resource refresh|idle"
+		gate    = `|sh sed -i 's/^monitor) /&while [ -e hold -a $r$m = vmnode2 ]; do touch held; sleep 0.02; done; /' ocf/test/traced; touch hold` +
+			"|crm resource refresh|file held"
+		resume = "|crm configure property maintenance-mode=false|idle|file up.svc.node*"
+	)
+	runWalkCases(t, map[string]string{
+		"control":                       guest + stopped + boot + gate + "|sh rm hold|idle" + resume,
+		"crmd restarts during probe":    guest + stopped + boot + gate + "|crash 2 crmd|sh rm hold|online|idle" + resume,
+		"fenced":                        guest + attribute + fenced + boot + refresh + resume,
+		"fenced and CIB replaced":       guest + attribute + fenced + boot + refresh + "|cibadmin --bump|edit|idle" + resume,
+		"fenced and controller restart": guest + attribute + fenced + boot + refresh + "|crash 1 crmd|online|idle" + resume,
+	})
+}
+
+// A probe finds the container of an idle, disconnected guest on a host that it has to leave. Afterward, the guest must be
+// connected and its service must start.
+func TestMigratableGuestFoundByProbeIsConnected(t *testing.T) {
+	const (
+		idle = "|crm resource stop svc|idle"
+		boot = "|crm resource stop vm|idle|crm configure property maintenance-mode=true|idle|crm resource start vm|crm resource start svc" +
+			"|crm_resource --force-start -r vm|file up.vm.node2|crm resource refresh|idle|crm configure property maintenance-mode=false"
+		move     = "|sh echo 4 >slow.migrate_to.vm|crm resource move vm node1|event migrate_to vm node3 begins"
+		moveBack = "|crm resource clear vm|crm resource start svc"
+		serves   = "|idle|idle|sh test -e up.svc.inside -a -e up.vm.node3|calm"
+	)
+	migratable := movableGuest("allow-migrate=true") + idle
+	runWalkCases(t, map[string]string{
+		"boot without migration": movableGuest("allow-migrate=false") + idle + boot + serves,
+		"boot with migration":    migratable + boot + serves,
+		"move without refresh":   migratable + move + moveBack + serves,
+		"move with refresh":      migratable + move + "|crm resource refresh vm" + moveBack + serves,
+	})
+}
