@@ -69,3 +69,13 @@ ran n2 vm monitor rc=7
 		})
 	}
 }
+
+// The container has not been probed on the lost node. A start has to wait for that node's fencing, but maintenance mode
+// must still prevent the fencing.
+func TestUnprobedContainerCausesNoFencingInMaintenanceMode(t *testing.T) {
+	const config = "primitive p meta.requires=quorum\nlocation l p n2 100\nprimitive vm meta.remote-node=g\nran n2 vm monitor rc=7\n"
+	for _, state := range []string{"", `xml status <node_state id="g" uname="g" remote_node="true" in_ccm="false" absent="true" node_fenced="1"/>`} {
+		scheduleOnTwoNodes(t, "lost", config+state).checkOrder(t, "stonith-n1-reboot@n1", "p_start_0@n2")
+		scheduleOnTwoNodes(t, "lost", "option maintenance-mode=true\n"+config+state).checkAbsent(t, "stonith-n1")
+	}
+}

@@ -102,7 +102,7 @@ func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 		case !n.Unclean:
 			proofs = append(proofs, r.findTask(taskMonitor, n, true)...)
 		case s.c.CanFence(n):
-			proofs = append(proofs, s.fenceOp(n, "", false, "", false))
+			proofs = append(proofs, s.fenceOp(n, "", true, "", false)) // fenceAndShutDown decides whether it runs.
 		case s.c.Options.FencingEnabled:
 			possible = false
 		}
