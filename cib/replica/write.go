@@ -24,7 +24,7 @@ type effect uint8
 const (
 	affectsStatus effect = iota // a majority must apply the write
 	needsStorage                // it must also be on enough disks, as for a ticket revocation
-	repeatsConfig               // a configuration write that changed nothing; see [Core.stampUnchanged]
+	repeatsConfig               // a write that may repeat the present configuration; see [Core.stampUnchanged]
 	changesConfig               // a configuration change, which also needs a [stamp]
 )
 
@@ -78,6 +78,9 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	switch {
 	case out.Config:
 		return out.Result, changesConfig, nil
+	case c.hasTerms() && !addressesStatus(m.Req):
+		// A write can repeat a configuration change and also change something else, such as cib-last-written.
+		return out.Result, repeatsConfig, nil
 	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data)):
 		return out.Result, needsStorage, nil
 	}

@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/cib/operation"
+)
+
+// requestRestore sends the request of "cibadmin --replace --force" with a saved CIB. If whole is false, the request is
+// limited to the configuration section. The answer is recorded under the name of the attempt.
+func (w *simCluster) requestRestore(n *node, attempt string, saved *etree.Element, whole bool) {
+	req := cib.Request{Op: cib.OpReplace, Force: true, Section: "configuration", Data: document.Compact(saved)}
+	if whole {
+		req.Section = ""
+	}
+	n.next++
+	n.asked[n.next] = attempt
+	w.handle(n, &Write{ID: n.next, Req: req, Meta: operation.Meta{Client: "cibadmin", Written: "today"}})
+}
+
+// savedCIB returns a copy of a node's CIB with an additional resource.
+func savedCIB(n *node) *etree.Element {
+	saved := document.Clone(n.core.Root())
+	document.Add(document.Section(saved, "resources"), "primitive", "id", "restored", "class", "lsb", "type", "x")
+	return saved
+}
+
+func wantConfigurationOf(t *testing.T, saved *etree.Element, n *node) {
+	t.Helper()
+	want, got := document.Child(saved, "configuration"), document.Child(n.core.Root(), "configuration")
+	if !document.Equal(want, got) {
+		t.Errorf("the restore was acknowledged with quorum, but the resources are\n%swant\n%s",
+			document.Format(document.Child(got, "resources")), document.Format(document.Child(want, "resources")))
+	}
+}
+
+// A restore fails because other nodes may have a newer configuration. Repeating it must not make it succeed.
+func TestRepeatedRestoreOnOutdatedReplicaSurvivesIfAcknowledged(t *testing.T) {
+	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
+		w, outdated := startOutdatedReplica(t)
+		saved := savedCIB(outdated)
+		for _, attempt := range []string{"first", "second"} {
+			w.requestRestore(outdated, attempt, saved, whole)
+			w.drain()
+			for range outdatedTicks {
+				w.handle(outdated, &Tick{})
+			}
+		}
+		if w.acked["first"] {
+			t.Fatal("the first attempt was acknowledged")
+		}
+		acknowledged := w.acked["second"] && outdated.quorate
+		w.healAndDrain()
+		if acknowledged {
+			wantConfigurationOf(t, saved, outdated)
+		}
+	})
+}
+
+// A restore fails because the only node cannot store it. The administrator repeats it, and the node loses power.
+func TestRepeatedRestoreOnFailingDiskSurvivesIfAcknowledged(t *testing.T) {
+	withControl(t, "whole CIB", func(t *testing.T, whole bool) {
+		w := newRunningCluster(t, 1, nil)
+		n := w.nodes[0]
+		saved := savedCIB(n)
+		n.diskFails = true
+		for _, attempt := range []string{"first", "second"} {
+			w.requestRestore(n, attempt, saved, whole)
+			w.drain(n)
+			w.save(n)
+		}
+		if w.acked["first"] {
+			t.Fatal("the first attempt was acknowledged")
+		}
+		w.powerOff()
+		w.healAndDrain()
+		if w.safe["second"] {
+			wantConfigurationOf(t, saved, n)
+		}
+	})
+}
