@@ -256,7 +256,11 @@ func (s *Store) SetMark(m Mark) {
 // its metadata are written atomically, so a crash cannot leave one without the other.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
-	if !s.consistent || s.log.part != nil && !s.log.isStillInDir() || s.Lost() {
+	if s.log.part != nil && !s.log.isStillInDir() {
+		s.log.closePart()
+		s.consistent = false // the changes that cib.xml lacks have disappeared with the log
+	}
+	if !s.consistent || s.Lost() {
 		return s.save(newest)
 	}
 	base := s.digest

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package disk
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// After its directory was removed, a store must log changes again. Otherwise the backups lack the latest change, and
+// the history stays empty.
+func TestLoggingResumesAfterDirectoryWasRemoved(t *testing.T) {
+	for title, removed := range map[string]bool{"control": false, "removed": true} {
+		t.Run(title, func(t *testing.T) {
+			s, v := open(t, filepath.Join(t.TempDir(), "cib")), growingVersions(6)
+			add(t, s, v[0])
+			add(t, s, v[1])
+			if removed {
+				if err := os.RemoveAll(s.dir); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, root := range v[2:] {
+				add(t, s, root)
+			}
+			if len(listParts(s.dir)) == 0 {
+				t.Error("four further changes have not created a change log")
+			}
+			if err := s.Settle(); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.Truncate(s.path(), 100); err != nil {
+				t.Fatal(err)
+			}
+			if root, _ := open(t, s.dir).Load(); epoch(t, root) != 6 {
+				t.Errorf("after damage to cib.xml, the epoch is %d, want 6", epoch(t, root))
+			}
+		})
+	}
+}
