@@ -26,11 +26,6 @@ const (
 	allDaemons = "messagingd,cibd,lrmd,pengined,transitiond,crmd"
 )
 
-func TestMain(m *testing.M) {
-	lab.Reap()
-	os.Exit(m.Run())
-}
-
 // A cluster has the nodes node1, node2 and so on, which tests refer to by number.
 type cluster struct {
 	t        *testing.T

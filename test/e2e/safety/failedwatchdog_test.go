@@ -4,8 +4,6 @@
 package safety
 
 import (
-	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -46,18 +44,7 @@ sed 's/dog.Feed(timeout)/fake.Feed(timeout)/; s/dog.Inherit()/fake := reset.Fake
 echo "{\"Replace\": {\"cmd/internal/lrmd/guard.go\": \"$OUT/guard.go\", \"lrmd/reset/fake.go\": \"$OUT/fake.go\"}}" >$OUT/overlay.json
 go build -overlay $OUT/overlay.json -o $OUT/lrmd ./cmd/lrmd`
 
-func fakeDriverPrograms(t *testing.T) string {
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "bash", "-c", buildFakeDriver)
-	cmd.Env = append(os.Environ(), "OUT="+dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return dir
-}
+var fakeDriverPrograms = variantFromScript(buildFakeDriver).programs
 
 // clusterWithFailedWatchdog returns three nodes with watchdog fencing. Node1 and node2 run only their messaging
 // daemons, so they miss the news that the watchdog of node3 has failed. Node3 runs the service.

@@ -11,31 +11,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
-	"github.com/quorate/quorate/test/release"
 )
 
 // The tests in this file check how one release reads the records that another release has left in the status section.
-
-// releasePrograms returns a directory with the programs of the latest release. It builds them, unless
-// QUORATE_SAFETY_OLD names such a directory.
-func releasePrograms(t *testing.T) string {
-	t.Helper()
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
-	if dir := os.Getenv("QUORATE_SAFETY_OLD"); dir != "" {
-		return dir
-	}
-	image := t.TempDir()
-	if err := release.Install(t.Context(), "../../..", release.Latest, image); err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(image, "usr/libexec/quorate")
-	if err := os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(dir, "quorate")); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
 
 // restartParameter describes a parameter that cannot be changed without a restart.
 const restartParameter = `<parameter name="path" unique="1"><content type="string"/></parameter>`

@@ -12,25 +12,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/test/e2e/lab"
-	"github.com/quorate/quorate/test/release"
 )
 
 // TestMixedReleaseClusterSurvivesFaults injects faults into clusters with mixed versions. Some
 // nodes run the latest release, and the others run this build.
 func TestMixedReleaseClusterSurvivesFaults(t *testing.T) {
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
-	image := t.TempDir()
-	if err := release.Install(t.Context(), "../../..", release.Latest, image); err != nil {
-		t.Fatal(err)
-	}
-	// Link the old quorate program into the directory of the old daemons, because the test helpers
-	// expect all programs in one directory.
-	old := filepath.Join(image, "usr/libexec/quorate")
-	if err := os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(old, "quorate")); err != nil {
-		t.Fatal(err)
-	}
+	old := releasePrograms(t)
 	for name, test := range map[string]func(t *testing.T, old string){
 		"a failure on a remote node is recovered":        mixedRemoteFailure,
 		"a failure after a new interval is recovered":    mixedRemoteFailureAfterNewInterval,

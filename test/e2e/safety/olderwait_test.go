@@ -5,14 +5,11 @@ package safety
 
 import (
 	"os"
-	"os/exec"
 	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/quorate/quorate/test/release"
 )
 
 // buildOlderFakeWatchdog is like buildFakeWatchdog, but builds the release $COMMIT. That release replaces its ring
@@ -32,15 +29,7 @@ func fakeFeed(env *daemon.Env) func(time.Duration) (string, error) {
 END
 go build -o $OUT/ ./cmd/{quorate,messagingd,cibd,lrmd,pengined,transitiond,crmd}`
 
-func olderFakeWatchdogPrograms(t *testing.T) string {
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "bash", "-c", buildOlderFakeWatchdog)
-	cmd.Env = append(os.Environ(), "OUT="+dir, "COMMIT="+release.Latest)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return dir
-}
+var olderFakeWatchdogPrograms = variantFromScript(buildOlderFakeWatchdog).programs
 
 // stallFile imitates a hung disk for one file, until the result is closed or 45 s have passed. A read lease blocks the
 // file's writers, and a write lease blocks its readers too.

@@ -43,7 +43,10 @@ esac`,
 
 // programsWithHostTools is like fakeWatchdogPrograms, but also installs the programs that "crm cluster" needs.
 func programsWithHostTools(t *testing.T) string {
-	bin := fakeWatchdogPrograms(t)
+	shared, bin := fakeWatchdogPrograms(t), t.TempDir()
+	if err := os.CopyFS(bin, os.DirFS(shared)); err != nil {
+		t.Fatal(err)
+	}
 	for tool, script := range hostTools {
 		if err := os.WriteFile(filepath.Join(bin, tool), []byte("#!/bin/sh\n"+script+"\n"), 0o755); err != nil {
 			t.Fatal(err)

@@ -5,8 +5,6 @@ package safety
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -23,18 +21,7 @@ go build -overlay $OUT/overlay.json -o $OUT/lrmd ./cmd/lrmd`
 
 const resetMessage = "self-fencing this machine now"
 
-func fakeWatchdogPrograms(t *testing.T) string {
-	if os.Getenv("QUORATE_SAFETY") == "" {
-		t.Skip("run it with make test-full SUITE=safety")
-	}
-	dir := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), "bash", "-c", buildFakeWatchdog)
-	cmd.Env = append(os.Environ(), "OUT="+dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return dir
-}
+var fakeWatchdogPrograms = variantFromScript(buildFakeWatchdog).programs
 
 // fakeWatchdogCluster starts three nodes with watchdog fencing. Node1 and node2 run one service each, and node3 is idle.
 func fakeWatchdogCluster(t *testing.T, bin string, totem ...string) *cluster {

@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+	"github.com/quorate/quorate/test/release"
+)
+
+func TestMain(m *testing.M) {
+	lab.Reap()
+	code := m.Run()
+	for _, v := range variants {
+		if err := os.RemoveAll(v.dir); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			code = 1
+		}
+	}
+	os.Exit(code)
+}
+
+// A programVariant is a set of programs other than those under test. It is built once, when a test first needs it.
+type programVariant struct {
+	build func(dir string) error
+	once  sync.Once
+	dir   string
+	err   error
+}
+
+var variants []*programVariant
+
+func newProgramVariant(build func(dir string) error) *programVariant {
+	v := &programVariant{build: build}
+	variants = append(variants, v)
+	return v
+}
+
+// variantFromScript returns the variant that a script builds in $OUT. The script finds the latest release in $COMMIT.
+func variantFromScript(script string) *programVariant {
+	return newProgramVariant(func(dir string) error {
+		cmd := exec.Command("bash", "-c", script)
+		cmd.Env = append(os.Environ(), "OUT="+dir, "COMMIT="+release.Latest)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w\n%s", err, out)
+		}
+		return nil
+	})
+}
+
+// programs returns the directory of the programs. All tests share it, so they must not change it.
+func (v *programVariant) programs(t *testing.T) string {
+	t.Helper()
+	if os.Getenv("QUORATE_SAFETY") == "" {
+		t.Skip("run it with make test-full SUITE=safety")
+	}
+	v.once.Do(func() {
+		if v.dir, v.err = os.MkdirTemp("", "quorate-programs-"); v.err == nil {
+			v.err = errors.Join(os.Chmod(v.dir, 0o755), v.build(v.dir))
+		}
+	})
+	if v.err != nil {
+		t.Fatal(v.err)
+	}
+	return v.dir
+}
+
+// latestRelease is an installation of the latest release. The quorate program is linked into the directory of the
+// daemons, because the tests expect all programs in one directory.
+var latestRelease = newProgramVariant(func(image string) error {
+	if err := release.Install(context.Background(), "../../..", release.Latest, image); err != nil {
+		return err
+	}
+	return os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(image, daemonDir, "quorate"))
+})
+
+const daemonDir = "usr/libexec/quorate"
+
+// releasePrograms returns a directory with the programs of the latest release. It builds them, unless
+// QUORATE_SAFETY_OLD names such a directory.
+func releasePrograms(t *testing.T) string {
+	t.Helper()
+	if dir := os.Getenv("QUORATE_SAFETY_OLD"); dir != "" {
+		return dir
+	}
+	return filepath.Join(latestRelease.programs(t), daemonDir)
+}
