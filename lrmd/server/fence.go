@@ -118,14 +118,18 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 	return &lrmdv1.FeedResponse{Name: name}, err
 }
 
-// Vouch passes the controller's report on the node's health to the SBD disk watcher. If
-// the request is late, the node is reported as not healthy.
+// Vouch passes the controller's report on the node's health to the SBD disk watcher. A late report is refused, because
+// the controller may have left since. A late notice that it has left is still valid, but does not count as healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil
 	}
+	late := isLate(ctx, req.GetDeadline())
+	if late && !req.GetLeft() {
+		return nil, fmt.Errorf("report the node's health: %w", context.DeadlineExceeded)
+	}
 	watcher, err := s.power.Vouch(lrmd.Standing{
-		Sound: req.GetSound() && !isLate(ctx, req.GetDeadline()), Left: req.GetLeft(), Slot: req.GetSlot(),
+		Sound: req.GetSound() && !late, Left: req.GetLeft(), Slot: req.GetSlot(),
 		Detached: req.GetDetached(),
 	})
 	return &lrmdv1.VouchResponse{Watcher: watcher}, err
