@@ -108,9 +108,13 @@ func (l *Node) continueDeparture() {
 		return
 	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
-	if needsWatchdog || needsSBD {
+	switch w := &l.watchdog; {
+	case needsSBD || needsWatchdog && (w.countsDown() || w.triedFeed):
 		l.Log(step.Error, "the watchdog stays armed and will reset this machine because resources may still be active and "+
 			"a partition that could fence this node may not know that it is leaving")
+	case needsWatchdog:
+		l.Log(step.Error, "resources may still be active, and this node has not armed its watchdog; "+
+			"the other nodes may count it as fenced and start them too")
 	}
 	disarm := !needsWatchdog && l.releaseWatchdog()
 	l.departure = nil

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/peer"
+	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/wire"
 	"github.com/quorate/quorate/internal/value"
 )
@@ -21,6 +22,7 @@ import (
 type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
 	recent     bool // resources have been unmanaged since the DC was last idle
+	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
 }
 
 // noteUnmanagedSettings looks for settings that can make a resource unmanaged. It ignores the rules of
@@ -57,13 +59,28 @@ func (l *Node) DCIdle() {
 
 // mayMissManualStart reports whether this node may run a service that was started by hand, while other nodes rely on its
 // watchdog. Nodes that have left cleanly are ignored, so that a cluster can be stopped one node at a time. If a resource
-// was unmanaged when they left, they have retracted this node's record; see [Node.retractsOnDeparture].
+// was unmanaged when they left, they have retracted this node's record; see [Node.retractsOnDeparture]. A fenced
+// node has not done so, and counts if a quorum device could give it quorum.
 func (l *Node) mayMissManualStart() bool {
 	if !l.unmanaged.recent || l.storedRecord(byWatchdog, l.uuid) == recordRetracted && !l.hasQuorum() {
 		return false
 	}
 	mayFence := func(n *peer.Node) bool { return !l.hasDetached(n) && (n.Configured || l.hasJoined(n)) }
-	return !l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence)
+	return !l.isConnected() || l.Quorum.Quorate || slices.ContainsFunc(l.possibleRivals(), mayFence) ||
+		l.mayHaveDeviceRival(l.receivesWrites)
+}
+
+// warnOfUnguardedResources logs that the other nodes may start this node's unmanaged resources too. That is the case while
+// they rely on a watchdog that this node has not armed, because it has not had quorum since it started.
+func (l *Node) warnOfUnguardedResources() {
+	unguarded := !l.watchdog.countsDown() && !l.hasQuorum() && l.unmanaged.recent && l.isReliedOn(byWatchdog) &&
+		len(l.possiblyActive()) > 0
+	if unguarded && !l.unmanaged.unguarded {
+		l.Log(step.Error, "resources are active on this node, which has no quorum and has not armed its watchdog; "+
+			"the other nodes may count it as fenced and start them too",
+			"remedy", "stop the resources, or let this node join the others before the resources are managed again")
+	}
+	l.unmanaged.unguarded = unguarded
 }
 
 // retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That

@@ -177,6 +177,7 @@ func (l *Node) watchdogTick() {
 	} else if timeout > 0 || w.countsDown() {
 		l.feedWatchdog(timeout)
 	}
+	l.warnOfUnguardedResources()
 	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
 	w.timerSet = timeout > 0 || w.countsDown() || w.promised > 0 || w.note != "" || len(w.waits) > 0 || !shown
