@@ -80,7 +80,7 @@ type record struct {
 	// Before is the number of the latest established major term if Term is a minor one. It can be below Term.Major, which
 	// comes from Promised. See [record.lastMajor].
 	Before uint64 `codec:"b,omitempty" json:"before,omitempty"`
-	// Repeated is the latest major [term] whose first configuration write changed nothing. Such a write is recorded
+	// Repeated is the latest major [term] in or after which a configuration write changed nothing. Such a write is recorded
 	// here instead of getting a write number ([stamp]). A stamp would make the unchanged document look newer. It
 	// could then win a merge against an absent replica that has acknowledged real changes outside any term (see
 	// stamp.Weak).

@@ -236,9 +236,11 @@ func (c *Core) stampWeak(isChange bool) {
 		// acknowledged them, because a majority needs both nodes.
 		latest.Major = c.record.Promised.Major
 	case isChange:
-		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win. A write
-		// that changed nothing keeps its term, because it must not outrank the weak writes of an absent node.
+		// Advance the stamp to the latest major term, so that an unacknowledged write of an earlier term cannot win.
 		latest.Major = c.record.lastMajor()
+	default:
+		// A write that changed nothing keeps its term, because it must not outrank the weak writes of an absent node.
+		c.record.Repeated = term{Major: c.record.lastMajor()}
 	}
 	if written.Term.compare(latest) < 0 {
 		*written = stamp{Term: latest}

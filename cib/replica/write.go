@@ -78,10 +78,11 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	switch {
 	case out.Config:
 		return out.Result, changesConfig, nil
-	case c.hasTerms() && !addressesStatus(m.Req):
-		// A write can repeat a configuration change and also change something else, such as cib-last-written.
+	case !c.hasTerms():
+	case !addressesStatus(m.Req) && document.Equal(document.Child(old, "status"), document.Child(c.root, "status")):
+		// The write may repeat a configuration change, and has changed only attributes such as cib-last-written.
 		return out.Result, repeatsConfig, nil
-	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data)):
+	case !addressesStatus(m.Req) || revoked || c.mayRevoke(old, req.Data):
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil
