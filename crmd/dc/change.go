@@ -155,6 +155,9 @@ func (t *transitions) onEvent(e event) {
 		// queued behind that operation, so restart their timeouts.
 		t.noteProgress(attrs.NodeName(t.Root, e.uuid))
 	}
+	if e.isProbe() && e.failed() {
+		t.forgetIdleGuest(e.rsc)
+	}
 	switch {
 	case e.timeout:
 		return // written by the DC itself
@@ -258,13 +261,10 @@ func (t *transitions) onActionResult(r *run, id int, e event) {
 	t.noteFailure(e, canFail)
 }
 
-// noteFailure updates the fail count, and the state of an affected guest node, if a result is not the expected one.
+// noteFailure updates the fail count if a result is not the expected one.
 func (t *transitions) noteFailure(e event, ignore bool) {
 	if !e.failed() {
 		return
-	}
-	if e.isProbe() {
-		t.forgetIdleGuest(e.rsc)
 	}
 	name := attrs.NodeName(t.Root, e.uuid)
 	if name == "" {
