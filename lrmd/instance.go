@@ -48,9 +48,6 @@ const keepsParams = "CRM_meta_keeps_parameters"
 // result with those parameters.
 func (op Op) KeepingParams() Op { return op.withFlag(keepsParams) }
 
-// KeepsParams reports whether op was returned by [Op.KeepingParams].
-func (op Op) KeepsParams() bool { return op.Params[keepsParams] != "" }
-
 // prefersRecorded names the meta-attribute that [Op.PreferringRecordedParams] sets.
 const prefersRecorded = "CRM_meta_prefers_recorded_parameters"
 
@@ -86,7 +83,7 @@ func (i Instance) OtherParams(stop Op) map[string]string {
 // IsKeptBy reports whether res is the result of a probe that has found the service, and that does not replace the
 // instance's parameters; see [Op.KeepingParams].
 func (i Instance) IsKeptBy(res Result) bool {
-	return res.ShowsActive() && res.Op.KeepsParams() && i.Agent == res.Op.Agent && !i.Failed
+	return res.ShowsActive() && res.Op.Params[keepsParams] != "" && i.Agent == res.Op.Agent && !i.Failed
 }
 
 // Apply returns op with the instance's agent and parameters. The meta-attributes of op are kept.

@@ -67,8 +67,7 @@ func (r *Resource) outdatesProbe(res lrmd.Result) bool {
 		return false
 	}
 	// A record that already carries the digests of the start always passes them on, because they may demand a restart.
-	// So does a result with the recorded parameters. They include those of the start operation, which a probe never has.
-	return status.StartedWith(r.lastRecord()) != nil || res.Op.KeepsParams() || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
+	return status.StartedWith(r.lastRecord()) != nil || !maps.Equal(r.Started, InstanceParams(res.Op.Params))
 }
 
 // lastRecord returns the record RSC_last_0. It returns nil if there is none, or if r is nil.

@@ -184,8 +184,22 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 // them for later entries of the same operation. As a result, a later entry's own lists of excluded parameters are
 // ignored. A later entry's restart digest is also ignored if the first entry had none. In a Quorate cluster, only
 // entries with the same list of non-reloadable parameters share their digests.
+//
+// Quorate's executor can report a probe with the parameters that the service was started with. Those include the start
+// operation's own, such as trace_ra. A probe is therefore also unchanged if it matches the definition of the start.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
+	d := c.compareDigestAs(r, op, n, task, intervalMS)
+	if d.Result != DigestSame && task == "monitor" && intervalMS == 0 && c.IsRunByQuorate() {
+		if start := c.digest(r, n, "start", 0, op, c.Sanitized); start.Same(document.Get(op, "op-digest"), start.All) {
+			start.Result = DigestSame
+			return start
+		}
+	}
+	return d
+}
+
+func (c *Cluster) compareDigestAs(r *Resource, op *etree.Element, n *Node, task string, intervalMS uint) *Digest {
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS), ""}
 	if c.IsRunByQuorate() {
 		key.restartParams = document.Get(op, "op-force-restart") // An upgrade of the agent can change this list.
