@@ -30,7 +30,7 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 		a.meta.set("on_node", n.Name)
 		a.meta.set("on_node_uuid", string(n.ID))
 		a.meta.set("stonith_action", op)
-		if s.c.EnableUnfencing && s.addUnfencingDigests(a, n) {
+		if s.c.EnableUnfencing && s.addUnfencingDigests(a, n) && op == "on" {
 			isOptional = false
 		}
 	}
