@@ -194,7 +194,7 @@ func (l *machine) withErasureNotice(r *history.Resource, then func(cib.Version, 
 
 // invokeOp runs an operation of a resource agent.
 func (l *machine) invokeOp(op lrmd.Op) {
-	if op.Interval == 0 {
+	if op.Interval == 0 && op.Action != "notify" { // A notification changes nothing, so it supersedes nothing.
 		l.lastRequested[op.Resource] = op.UserData
 	}
 	op = l.addressInstance(op)

@@ -32,7 +32,7 @@ type machine struct {
 	// operation's result has already arrived.
 	accepted       map[string]lrmd.Op // by transition key
 	unacknowledged map[string]bool
-	lastRequested  map[string]string                   // the transition key of the last one-shot operation, by resource
+	lastRequested  map[string]string                   // by resource, the key of the last one-shot operation except notify
 	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
 	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
 	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+)
+
+// The executor crashes during the start of a clone instance, and again during the stop that rolls the start back. That
+// stop has been interrupted only once, so it must be repeated and the node must not be fenced.
+func TestInterruptedRollbackOfACloneInstanceCausesNoFencing(t *testing.T) {
+	for _, tc := range []struct {
+		name, notify string
+		crashesAgain bool
+	}{
+		{"control without notifications", "notify=false", true},
+		{"control with one crash", "notify=true", false},
+		{"notifications and two crashes", "notify=true", true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			l := layout{basicLayout: basicLayout{resources: cloneXML("ms", statefulXML("cldb"), "promotable=true", tc.notify)}}
+			c := newCluster(t, 1, 3, l.config())
+			watchLayout(c, l)
+			n := c.nodes[2]
+			c.setAttr(n.name, "standby", "on")
+			c.waitFor("the standby", time.Minute, func() bool { return !n.lrm.active["cldb"] && c.isIdle() })
+			c.slow["cldb start"], c.slow["cldb stop"] = 5*time.Second, 5*time.Second
+			c.setAttr(n.name, "standby", "off")
+			c.awaitAgent(n, "cldb", "start", time.Minute)
+			n.lrm.restart()
+			c.awaitAgent(n, "cldb", "stop", time.Minute)
+			if tc.crashesAgain {
+				c.after(3*time.Second, n.lrm.restart)
+			}
+			c.waitFor("a fencing or the next start", 5*time.Minute, func() bool {
+				return len(c.fenced) > 0 || n.isRunningAction("cldb", "start")
+			})
+			if len(c.fenced) > 0 {
+				c.fatalf("healthy nodes were fenced: %v", c.fenced)
+			}
+		})
+	}
+}
