@@ -111,6 +111,7 @@ suite-simulation:
 	$(LONG_TEST) ./test/internal/stack -run RandomRoutine -seeds 500
 suite-fencing:
 	$(LONG_TEST) ./test/internal/stack -run RandomFencing -seeds 5000
+	$(LONG_TEST) ./test/internal/stack -run RandomLate -seeds 2000
 suite-mutants:
 	QUORATE_SIM_MUTANTS=1 $(LONG_TEST) ./crmd/core ./test/sim ./test/internal/stack -run Mutants
 suite-soak:

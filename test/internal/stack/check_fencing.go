@@ -267,13 +267,16 @@ func (w *world) onRemoteConnected(m *machine) {
 	m.fencingStatus.claims++
 }
 
-// onFenced records that a fence device has reported success. The conclusive
-// argument is true if that success proves to the cluster that the machine is down.
-func (w *world) onFenced(by *controller, target *machine, conclusive bool) {
+// onFenced records that a fence device has acted on a machine, or pretends to have done so.
+func (w *world) onFenced(target *machine) {
 	target.fencingStatus.lostServices = nil
 	target.fencingStatus.resets++
-	target.fencingStatus.hasUnaccountedServices = target.fencingStatus.hasUnaccountedServices && !conclusive
-	if conclusive && by.running() {
+}
+
+// onFencingProved records that the success of a fence agent has proved to the cluster that the machine is down.
+func (w *world) onFencingProved(by *controller, target *machine) {
+	target.fencingStatus.hasUnaccountedServices = false
+	if by.running() {
 		w.recordKnownDown(target, by.m.bus, "it has been fenced already")
 	}
 }

@@ -15,7 +15,8 @@ type config struct {
 	nodes       int
 	token       time.Duration // the ring's token timeout
 	fencing     string        // "device", "watchdog" or "none"
-	fenceTime   time.Duration // how long the fence device takes
+	fenceTime   time.Duration // how long the fence device takes to act
+	fenceLag    time.Duration // the time from the fence device's action to its answer
 	bootTime    time.Duration // the time from a reset to the next boot
 	startSpread time.Duration // the daemons of a node start within this time
 	computeTime time.Duration // the maximum duration of a scheduler run
@@ -66,6 +67,7 @@ func readConfig(s Scenario) *config {
 	c.token = l.duration("token", 800*time.Millisecond)
 	c.fencing = l.text("fencing", "device")
 	c.fenceTime = l.duration("fence-time", 200*time.Millisecond)
+	c.fenceLag = l.duration("fence-lag", 0)
 	c.bootTime = l.duration("boot-time", 20*time.Second)
 	c.startSpread = l.duration("start-spread", 100*time.Millisecond)
 	c.computeTime = l.duration("compute-time", 5*time.Millisecond)

@@ -28,7 +28,7 @@ var (
 type device struct {
 	name    string
 	circuit *circuit
-	fault   string // "fails", "hangs", "slow" or "lies"
+	fault   string // "fails", "hangs", "slow", "lies" or "denies"
 	until   time.Duration
 	// outlets holds the position of each outlet that the device has switched, with true for on. A
 	// device of the kind "switch" presses a machine's power button, and has no outlets.
@@ -113,14 +113,33 @@ func (c *controller) runFence(a step.RunFence) {
 		if run.fault == "slow" {
 			takes += slowDeviceTime
 		}
+		timeOut := func() { answer(&fencing.Failure{Cause: fencing.TimedOut, Err: errDevice}) }
 		if run.fault == "hangs" || takes > a.Run.Timeout {
 			w.busyUntil = max(w.busyUntil, w.now+a.Run.Timeout)
-			c.after(a.Run.Timeout, func() { answer(&fencing.Failure{Cause: fencing.TimedOut, Err: errDevice}) })
+			c.after(a.Run.Timeout, timeOut)
 			return
 		}
-		w.busyUntil = max(w.busyUntil, w.now+takes)
-		w.after(takes, c.m.untilPowerLoss(func() { answer(c.completeFenceAgent(run)) }))
+		w.busyUntil = max(w.busyUntil, w.now+min(takes+w.cfg.fenceLag, a.Run.Timeout))
+		if run.timesOut = takes+w.cfg.fenceLag > a.Run.Timeout; run.timesOut {
+			c.after(a.Run.Timeout, timeOut)
+		}
+		w.after(takes, c.m.untilPowerLoss(func() {
+			err := c.actOnDevice(run)
+			w.whenAgentEnds(run, func() { answer(err) })
+		}))
 	})
+}
+
+// whenAgentEnds calls f when a fence agent whose device has just acted ends, unless the agent times out first. A real
+// agent can end long after the device has acted, because it waits for the machine to get power again.
+func (w *world) whenAgentEnds(run agentStart, f func()) {
+	switch {
+	case run.timesOut:
+	case w.cfg.fenceLag == 0:
+		f()
+	default:
+		w.after(w.cfg.fenceLag, run.by.untilPowerLoss(f))
+	}
 }
 
 // checkAccess asks a storage fence device whether the controller's machine can access the shared disks. The answer
@@ -162,35 +181,50 @@ func (w *world) onFenceAgentStart(run agentStart) {
 	w.trigger(moment{kind: "fence", node: m, peer: run.by})
 }
 
-// completeFenceAgent applies the effects of a fence agent, and returns its result.
-func (c *controller) completeFenceAgent(run agentStart) error {
+// actOnDevice applies the effects of a fence agent, and returns its result.
+func (c *controller) actOnDevice(run agentStart) (result error) {
 	w, d, m := c.w, run.device, run.target
+	if run.fault == "denies" {
+		result = errDevice
+	}
 	switch {
 	case run.fault == "fails":
 		return errDevice
 	case run.action == "on":
 		w.switchOn(d, m)
-		return nil
+		return result
 	case d.circuit.kind == "reservation" && d.isOn(m) && (m == c.m || !d.isOn(c.m)):
 		return errNoReservation
 	}
-	alone := len(w.cfg.devicesOfLevel(d.circuit.level)) == 1
-	if !alone {
+	if len(w.cfg.devicesOfLevel(d.circuit.level)) > 1 {
 		w.begunLevels = append(w.begunLevels, run.level())
 	}
-	// A success proves that the machine is down only if the device is a power switch and is the only device in its
-	// fencing level. Only then does the success complete the fencing operation at once.
-	conclusive := alone && d.circuit.kind == "switch" && run.fault != "lies" && !w.isFencingInconclusive(run)
+	conclusive, boots := result == nil && w.provesDown(run), m.boots
+	if w.switchOff(run) {
+		w.script.fenced = m
+		w.onFenced(m)
+	}
+	w.whenAgentEnds(run, func() {
+		if conclusive && m.boots == boots {
+			w.onFencingProved(c, m)
+		}
+	})
+	w.trigger(moment{kind: "switched", node: m, peer: c.m})
+	return result
+}
+
+// provesDown reports whether the success of a fence agent would prove to the cluster that the machine is down. The
+// device must be a power switch, and the only device in its fencing level. Only then does the success complete the
+// fencing operation at once.
+func (w *world) provesDown(run agentStart) bool {
+	circuit := run.device.circuit
+	if len(w.cfg.devicesOfLevel(circuit.level)) > 1 || circuit.kind != "switch" || run.fault == "lies" {
+		return false
+	}
 	// With storage fencing, a success is also inconclusive if the target returned from a network split while the
 	// agent ran. The target may now be the DC, and a DC ignores the success if it may have lacked quorum since the
 	// request.
-	conclusive = conclusive && (!w.cfg.hasStorage() || m.limits.splitEndedAt < run.at)
-	if w.switchOff(run) {
-		w.script.fenced = m
-		w.onFenced(c, m, conclusive)
-	}
-	w.trigger(moment{kind: "switched", node: m, peer: c.m})
-	return nil
+	return !w.isFencingInconclusive(run) && (!w.cfg.hasStorage() || run.target.limits.splitEndedAt < run.at)
 }
 
 // A levelRun identifies one level of one fencing operation.
@@ -214,6 +248,7 @@ type agentStart struct {
 	op         string // the ID of the fencing operation
 	action     string
 	fault      string // the device's fault at that moment
+	timesOut   bool   // the agent will time out after the device has acted
 }
 
 // isFencingInconclusive reports whether the cluster may doubt that the target is down, even though the

@@ -27,7 +27,8 @@
 //
 // [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
 // scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
-// and [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
+// [GenerateLateAnswers] creates some whose fence devices answer long after they have acted, and
+// [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
 //	resource name=db kind=promotable demote=10s
@@ -36,8 +37,8 @@
 //
 // These lines describe the cluster:
 //
-//	cluster   nodes token fencing=device|watchdog|none fence-time boot-time start-spread
-//	          compute-time latency small=NODE unplugged=MACHINE timing=SEED,
+//	cluster   nodes token fencing=device|watchdog|none fence-time fence-lag boot-time
+//	          start-spread compute-time latency small=NODE unplugged=MACHINE timing=SEED,
 //	          auto-tie-breaker=yes, and the cluster
 //	          options no-quorum-policy, batch-limit, node-action-limit and stonith-action
 //	device    kind=switch|strips|fabric|reservation level time delay, and paths=2 for a fabric
@@ -53,6 +54,9 @@
 // access to the disks. With reservations, each node must register itself, and only a registered node can fence
 // another. Devices are named after their kind, with the suffixes "-a" and "-b" if there are two.
 //
+// A device acts after "fence-time", and its agent ends "fence-lag" later. A device that "lies" reports a success without
+// acting, and one that "denies" acts but reports a failure.
+//
 // These steps are faults:
 //
 //	kill, hang, crash-loop  node daemon for lives down
@@ -64,7 +68,7 @@
 //	fill-disk               node for of=journal|cib
 //	crash-service           resource sick
 //	fail-action             resource action how=error|timeout|unkillable times
-//	break-device            device for how=fails|hangs|slow|lies
+//	break-device            device for how=fails|hangs|slow|lies|denies
 //
 // These steps are administrator commands, which run on the node that "via" names:
 //
@@ -125,6 +129,7 @@
 //	go test ./test/internal/stack -run Replay -replay 1234           # a seed or a file, with a trace
 //	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing
 //	go test ./test/internal/stack -run Replay -replay routine:1234   # a seed of GenerateRoutine
+//	go test ./test/internal/stack -run Replay -replay late:1234      # a seed of GenerateLateAnswers
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

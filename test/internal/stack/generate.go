@@ -18,8 +18,10 @@ type generator struct {
 	features  []string
 	resources []Line
 	others    []string // the names of remote nodes and guests
-	devices   []string // the names of the fence devices, if the scenario has "device" lines
+	devices   []string // the names of the fence devices, if the scenario concentrates on fencing
 	scenario  Scenario
+	// deviceFaults lists the ways in which those devices can break, separated by spaces.
+	deviceFaults string
 	// Most steps of a scenario use the same machine, resource and daemon, so that they interact.
 	machine, resource, daemon string
 	// If focused is true, nearly all steps target the machine named above, and the resources prefer

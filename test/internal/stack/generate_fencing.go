@@ -33,24 +33,33 @@ func GenerateFencing(seed uint64) Scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 3)), theme: &fencingTheme} //nolint:gosec // a seed must be repeatable
 	g.focused = g.percent(50)
 	g.features = []string{g.word(g.theme.features), g.word(g.theme.features)}
-	if g.has("vm") {
-		// Do not inject cibd faults if resources can migrate. A source node without cibd cannot record its migration,
-		// which limits.md lists as a known limitation.
-		g.theme = new(fencingTheme)
-		g.theme.daemons = strings.Replace(g.theme.daemons, "cibd", "lrmd", 1)
-	}
+	g.spareCIBOfMigrations()
 	g.drawCluster()
 	if !g.has("policy") {
 		g.scenario[0] = g.scenario[0].withArg("no-quorum-policy", g.maybeOneOf(30, "freeze"))
 	}
 	g.drawDevices()
+	g.deviceFaults = "fails fails hangs slow"
 	g.drawResources()
+	g.drawFencingEpisodes()
+	g.drawAftermath()
+	return g.scenario
+}
+
+// spareCIBOfMigrations removes the faults of cibd from the theme if resources can migrate. A source node without cibd
+// cannot record its migration, which limits.md lists as a known limitation.
+func (g *generator) spareCIBOfMigrations() {
+	if g.has("vm") {
+		g.theme = new(*g.theme)
+		g.theme.daemons = strings.Replace(g.theme.daemons, "cibd", "lrmd", 1)
+	}
+}
+
+func (g *generator) drawFencingEpisodes() {
 	g.resource, g.daemon = g.resources[0].text("name", ""), g.word(g.theme.daemons)
 	for episode := range oneOf(g, 1, 2, 2, 3) {
 		g.drawFencingEpisode(episode > 0 && g.percent(60))
 	}
-	g.drawAftermath()
-	return g.scenario
 }
 
 func (g *generator) drawDevices() {
@@ -98,6 +107,6 @@ func (g *generator) pickFencingMoment(verb string) string {
 }
 
 func (g *generator) drawDeviceFault(l Line) Line {
-	return l.withArg("device", g.maybeOneOf(90, g.devices...)).withArg("how", g.word("fails fails hangs slow")).
+	return l.withArg("device", g.maybeOneOf(90, g.devices...)).withArg("how", g.word(g.deviceFaults)).
 		withArg("for", oneOf(g, "5s", "20s", "1m", "5m"))
 }
