@@ -14,6 +14,7 @@ import (
 // This test runs the commands of docs/operations/access.md in order. The page also lists
 // commands that are denied, and each of those must fail with the documented message.
 func TestDocumentedAccessControlCommandsWork(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../../docs/operations/access.md")
 	if err != nil {
 		t.Fatal(err)

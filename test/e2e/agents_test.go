@@ -49,6 +49,7 @@ esac
 // This test runs the web group once for each resource class of the web server. Each time,
 // it also moves the group to another node.
 func TestWebServerRunsInEveryResourceClass(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		if err := n.WriteFile("/etc/init.d/"+lab.WebUnit, 0o755, initScript); err != nil {

@@ -41,6 +41,7 @@ else
 fi`
 
 func TestLostNodeTriggersAlertsAndCloneNotifications(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.configure(one, options{}, fenceDevice)

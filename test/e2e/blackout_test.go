@@ -18,6 +18,7 @@ import (
 // Each node must still have every write that it acknowledged. The nodes are restarted separately,
 // so that none can get the data from a peer.
 func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	const dir = "/var/lib/pacemaker/cib"
 	volumes := c.mountVolumes(dir, "ext4", "xfs")

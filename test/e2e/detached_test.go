@@ -31,6 +31,7 @@ esac
 `
 
 func TestStopKillsDaemonLeftByUnfinishedStart(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	n := c.Node(1)
 	if err := n.WriteFile("/usr/lib/ocf/resource.d/lab/Detached", 0o755, detachedAgent); err != nil {

@@ -119,6 +119,7 @@ esac`
 // list has none of the cluster's nodes. The cluster must therefore fence with the second device,
 // which uses an external (script) plugin.
 func TestClusterGluePluginFencesNode(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.installProgram("/usr/lib/stonith/plugins/external/lab", labPlugin)

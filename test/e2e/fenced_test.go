@@ -15,6 +15,7 @@ import (
 // A controller exits when it learns that its own node was reported as fenced. It must then stay
 // stopped until an administrator starts it, so systemd must not restart it.
 func TestControllerStaysStoppedOnFencedNode(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(c.Node(1), settleTimeout, "the device is started", func(s *lab.Status) error {

@@ -6,7 +6,9 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/quorate/quorate/test/e2e/lab"
@@ -20,8 +22,8 @@ func TestMain(m *testing.M) {
 			_ = os.RemoveAll(dir)
 		}
 	}
-	if sharedLab.lab != nil {
-		if err := sharedLab.lab.Down(); err != nil {
+	for l := range labs.users {
+		if err := l.Down(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			code = 1
 		}
@@ -29,40 +31,69 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// sharedLab holds the test containers, which all tests use in turn.
-var sharedLab struct {
-	once         sync.Once
-	lab          *lab.Lab
-	err          error
-	skipReported bool // the reason for skipping the lab tests has been printed
+// labs holds the test containers. Tests use one lab in turn, and those that call t.Parallel share as many labs as run at
+// once. A test that measures a time must not call t.Parallel.
+var labs = labPool{users: map[*lab.Lab]string{}}
+
+type labPool struct {
+	mu           sync.Mutex
+	users        map[*lab.Lab]string // the name of the top-level test that uses each lab, or "" if the lab is free
+	err          error               // why a lab could not be started
+	skipReported atomic.Bool         // the reason for skipping the lab tests has been printed
 }
 
-// clusterSize is the number of nodes in the lab.
+// acquire returns the lab that the test already uses, or else reserves one until the test ends.
+func (p *labPool) acquire(t *testing.T) (*lab.Lab, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	name, _, _ := strings.Cut(t.Name(), "/")
+	var free *lab.Lab
+	for l, user := range p.users {
+		switch user {
+		case name:
+			return l, nil
+		case "":
+			free = l
+		}
+	}
+	if free == nil && p.err == nil {
+		free, p.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
+	}
+	if free == nil {
+		return nil, p.err
+	}
+	p.users[free] = name
+	t.Cleanup(func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.users[free] = ""
+	})
+	return free, nil
+}
+
+// clusterSize is the number of nodes in a lab.
 const clusterSize = 3
 
-// resetLab returns the lab with all nodes reset and powered off. It skips the test if the lab is unavailable.
+// resetLab returns a lab with all nodes reset and powered off. It skips the test if labs are unavailable.
 func resetLab(t *testing.T) *lab.Lab {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("lab tests do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
-		if sharedLab.skipReported {
+		if labs.skipReported.Swap(true) {
 			t.SkipNow() // print the reason only once
 		}
-		sharedLab.skipReported = true
 		t.Skip(why)
 	}
-	sharedLab.once.Do(func() {
-		sharedLab.lab, sharedLab.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
-	})
-	if sharedLab.err != nil {
-		t.Fatal(sharedLab.err)
+	l, err := labs.acquire(t)
+	if err == nil {
+		err = l.Renew(t.Context())
 	}
-	if err := sharedLab.lab.Renew(t.Context()); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
-	return sharedLab.lab
+	return l
 }
 
 // requireSafetySuite skips a long test unless the safety suite is running. The Makefile must list the test in

@@ -105,6 +105,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 // TestRestartedControllerProbesResourcesInMaintenanceMode stops a service manually, and then restarts one controller
 // while its executor keeps running.
 func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
+	t.Parallel()
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")

@@ -16,6 +16,7 @@ exit $code
 `
 
 func TestCommandsInManualWork(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing)
 	for _, n := range c.members() {

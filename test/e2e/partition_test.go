@@ -18,6 +18,7 @@ import (
 // must stop the group, and the majority must start the group. After the network is
 // repaired, the nodes must form one cluster again, and only one node may run the group.
 func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
+	t.Parallel()
 	for _, cut := range []struct {
 		name string
 		do   func(*lab.Node) error

@@ -50,6 +50,7 @@ func (c *cluster) crmConfigure(n *lab.Node, text string) {
 }
 
 func TestRemoteConnectionCanMoveAndFailOver(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)
 	if err := far.Boot(t.Context()); err != nil {

@@ -113,6 +113,7 @@ func (p shellSession) runOn(node string, ids ...string) {
 // three changes. The IP addresses are different. The monitor interval is 1 s instead of 10 s. A
 // bind mount replaces NFS, because a container cannot be an NFS server.
 func TestTutorialWorksInInteractiveShell(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 2)
 	for _, n := range c.members() {
 		c.run(n, "rm", "-f", "/usr/lib/ocf/resource.d/heartbeat/IPaddr") // Debian's agent needs ping and ifconfig, so use ours

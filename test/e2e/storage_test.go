@@ -58,6 +58,7 @@ func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 // A node starts while its file system is read-only, as after a disk error. It must resume storing the CIB once the
 // file system is writable.
 func TestNodeSavesCIBWhenDiskBecomesWritable(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	c.run(node, "sh", "-c", "mount -t tmpfs tmpfs /var/lib/pacemaker && systemd-tmpfiles --create quorate.conf && "+

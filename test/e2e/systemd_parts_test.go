@@ -15,6 +15,7 @@ import (
 // after it has reported the stop job as done. Debian's postgresql.service and ceph.target depend on this, because
 // their actual servers are such units.
 func TestSystemdStopWaitsForPartOfUnits(t *testing.T) {
+	t.Parallel()
 	const server = "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sleep 6\n"
 	c := newCluster(t, 1)
 	n := c.Node(1)

@@ -16,6 +16,7 @@ import (
 // The Quorate daemons can be started and stopped under the usual service names, pacemaker and
 // corosync. systemctl must not return before the daemons have started or stopped.
 func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	c.run(active, "systemctl", "stop", "pacemaker")
@@ -141,6 +142,7 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 // scheduler at that point, so the DC cannot schedule its own shutdown. It must hand the DC role to
 // another node.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
+	t.Parallel()
 	c := startedCluster(t, 3)
 	c.configure(c.otherNode(), noFencing)
 	n := c.dc()

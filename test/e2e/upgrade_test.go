@@ -74,6 +74,7 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 // are upgraded one by one and then downgraded again. After each step, every node writes to
 // the CIB, and all nodes must end up with the same CIB.
 func TestUpgradeKeepsServiceRunning(t *testing.T) {
+	t.Parallel()
 	for _, commit := range upgradeSources() {
 		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
 	}

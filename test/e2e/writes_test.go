@@ -16,6 +16,7 @@ import (
 // Three nodes make 200 concurrent writes while one of the nodes is killed. Afterwards, every node must have every
 // acknowledged write.
 func TestAcknowledgedWritesSurviveNodeLoss(t *testing.T) {
+	t.Parallel()
 	for _, killDC := range []bool{true, false} {
 		t.Run(map[bool]string{true: "the DC dies", false: "another node dies"}[killDC], func(t *testing.T) {
 			c := startedCluster(t, 3)
