@@ -40,7 +40,7 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 		if e.Device != "" && !e.Manual() && !e.Withdrawn() {
 			r.Apply(nodes.FenceFailed, v.Now.Mono)
 		}
-	case e.Back || r.Outlived(e.BootID):
+	case e.Back || r.Outlived(e.BootID) || c.hasBootedSinceOrder(n, e, ordered):
 		if ordered.Set {
 			r.FenceLate(c.newFencingReport(e), ordered.At, answeredAt)
 		}
@@ -53,6 +53,17 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark, answeredAt time
 		c.reviewReports()
 	}
 	return e
+}
+
+// hasBootedSinceOrder reports whether a successful fencing that names no boot is about an earlier boot than that of the
+// target's present controller. The result of a startup fencing names none, and a DC that was paused can announce it
+// before it has read that the target is back. A controller that has missed the order assumes that the target has booted
+// since. That is safe, because such a result confirms nothing.
+func (c *Core) hasBootedSinceOrder(n *peer.Node, e fencing.Event, ordered nodes.Mark) bool {
+	if e.BootID != "" || !n.Online() || e.Manual() || e.IsClientPowerOff() || c.view.HasCutOff(e) {
+		return false
+	}
+	return !ordered.Set || c.view.Record(n).BootedAt() > ordered.At
 }
 
 // newFencingReport combines a successful fencing result with the deadlines by which the target

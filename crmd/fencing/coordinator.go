@@ -514,6 +514,9 @@ func (c *Coordinator) sortedOps() []*op {
 	return slices.SortedFunc(maps.Values(c.ops), func(a, b *op) int { return cmp.Compare(a.number, b.number) })
 }
 
+// IsClientPowerOff reports whether a client has asked for the machine to be switched off, whichever boot it is in.
+func (e Event) IsClientPowerOff() bool { return requestOf(e, 0).isClientPowerOff() }
+
 // Manual reports whether the event is an administrator's confirmation that a node is down. A real device may have the
 // same ID, but its delegate is a node.
 func (e Event) Manual() bool {
