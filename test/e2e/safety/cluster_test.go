@@ -252,6 +252,12 @@ func (c *cluster) awaitOnline(nodes ...int) {
 	c.awaitOutput(nodes[0], "crm_mon -1", "Online: [ "+strings.Join(names, " ")+" ]")
 }
 
+// awaitFirstDC waits until node1, which runs alone, has become the DC.
+func (c *cluster) awaitFirstDC() {
+	c.t.Helper()
+	c.awaitOutput(1, "crm_mon -1", "Current DC: node1")
+}
+
 func (c *cluster) awaitIdle(node int) {
 	c.t.Helper()
 	c.awaitOutput(node, "crm_resource --wait -T 2s", "")

@@ -75,7 +75,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, totem...)
 	c.start(1)
-	c.pause(2 * time.Second)
+	c.awaitFirstDC()
 	c.start(2, 3)
 	c.awaitOnline(1, 2, 3)
 	c.loadConfig(1, fenceDevice+"location device switch inf: node1\n"+service+preferNode3)

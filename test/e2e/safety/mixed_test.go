@@ -47,7 +47,7 @@ func remoteCluster(t *testing.T, old string) *cluster {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 	}
 	c.start(1)
-	c.pause(2 * time.Second)
+	c.awaitFirstDC()
 	c.start(2)
 	c.startFrom(old, 3)
 	c.spawn(4, filepath.Join(old, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")

@@ -42,7 +42,7 @@ func (c *cluster) startInOrder(bins ...string) {
 		c.startFrom(bin, i+1)
 		nodes = append(nodes, i+1)
 		if i == 0 {
-			c.awaitOutput(1, "crm_mon -1", "Current DC: node1")
+			c.awaitFirstDC()
 		}
 	}
 	c.awaitOnline(nodes...)

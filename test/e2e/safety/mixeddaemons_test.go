@@ -30,7 +30,7 @@ func TestOneDaemonReturnsUpgraded(t *testing.T) {
 			c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))
 			c.startDaemonsFrom(old, 1, strings.Trim(strings.Replace(allDaemons+",", daemon+",", "", 1), ","))
 			c.startDaemonsFrom(old, 1, daemon)
-			c.pause(3 * time.Second)
+			c.awaitFirstDC()
 			c.startFrom(old, 2, 3)
 			c.awaitOnline(1, 2, 3)
 			c.run(1, "crm_attribute -n master-db -v 100 -l forever -N node1")

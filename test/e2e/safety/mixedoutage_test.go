@@ -23,7 +23,7 @@ func afterCIBOutageBegins(t *testing.T, test func(t *testing.T, c *cluster)) {
 		t.Run(title, func(t *testing.T) {
 			c := newCluster(t, 3, "token: 3000")
 			c.start(1)
-			c.pause(3 * time.Second)
+			c.awaitFirstDC()
 			c.startWithSeparateDaemon(2, "cibd")
 			c.startFrom(bin, 3)
 			c.awaitOnline(1, 2, 3)

@@ -50,7 +50,7 @@ func runMixedSteps(t *testing.T, layout, steps string) {
 		c.write(name(n)+"/etc/pacemaker/authkey", 0o600, key)
 		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(witnessSwitch, "@DIR@", c.dir))
 		if start(n, layout[n-1]); n == 1 {
-			c.pause(2500 * time.Millisecond)
+			c.awaitFirstDC()
 		}
 	}
 	c.awaitOnline(1, 2, 3)

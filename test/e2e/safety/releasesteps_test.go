@@ -47,7 +47,7 @@ func runReleaseSteps(t *testing.T, layout, steps string) {
 		c.write(name(n)+"/usr/sbin/fence_recorded", 0o755, strings.ReplaceAll(witnessSwitch, "@DIR@", c.dir))
 		c.write(name(n)+"/usr/sbin/fence_heuristics_test", 0o755, passingHeuristic)
 		if start(n, layout[n-1]); n == 1 {
-			c.pause(2500 * time.Millisecond)
+			c.awaitFirstDC()
 		}
 	}
 	c.awaitOnline(1, 2, 3)

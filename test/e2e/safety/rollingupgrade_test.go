@@ -45,7 +45,7 @@ func variedCluster(t *testing.T, bin string) *cluster {
 	}
 	c.write("ocf/test/witness", 0o755, strings.ReplaceAll(witnessAgent, "@DIR@", c.dir))
 	c.startFrom(bin, 1)
-	c.pause(2 * time.Second)
+	c.awaitFirstDC()
 	c.startFrom(bin, 2, 3)
 	c.running[supervisor{4, allDaemons}] = c.spawn(4, filepath.Join(bin, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
 	c.awaitOnline(1, 2, 3)
