@@ -185,15 +185,18 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 // ignored. A later entry's restart digest is also ignored if the first entry had none. In a Quorate cluster, only
 // entries with the same list of non-reloadable parameters share their digests.
 //
-// Quorate's executor can report a probe with the parameters that the service was started with. Those include the start
-// operation's own, such as trace_ra. A probe is therefore also unchanged if it matches the definition of the start.
+// Quorate's executor can report a probe with the parameters that the service runs with. Those include the parameters of the
+// operation that applied them, such as trace_ra. A probe is therefore also unchanged if it matches such an operation.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	d := c.compareDigestAs(r, op, n, task, intervalMS)
-	if d.Result != DigestSame && task == "monitor" && intervalMS == 0 && c.IsRunByQuorate() {
-		if start := c.digest(r, n, "start", 0, op, c.Sanitized); start.Same(document.Get(op, "op-digest"), start.All) {
-			start.Result = DigestSame
-			return start
+	if d.Result == DigestSame || task != "monitor" || intervalMS != 0 || !c.IsRunByQuorate() {
+		return d
+	}
+	for _, applying := range []string{"start", "migrate_from", "reload", "reload-agent"} {
+		if other := c.digest(r, n, applying, 0, op, c.Sanitized); other.Same(document.Get(op, "op-digest"), other.All) {
+			other.Result = DigestSame
+			return other
 		}
 	}
 	return d

@@ -92,3 +92,26 @@ refresh after=5s
 		t.Run(name, func(t *testing.T) { playWithManualBoot(t, before+command) })
 	}
 }
+
+// A probe once found the container of a guest that runs nothing. The host reports that old result again while the guest is
+// disconnected. All guarantees must hold nevertheless.
+func TestOldProbeOfContainerKeepsTheGuarantees(t *testing.T) {
+	const before = `cluster nodes=3
+resource name=box kind=vm guest=inner prefer=node2 migrate_to=8s stop=3s
+resource name=web prefer=node1
+resource name=app prefer=node3 after=web
+refresh
+`
+	for name, steps := range map[string]string{
+		"the source restarts crmd in a migration": "move resource=box to=node3\nkill daemon=crmd node=node2 on=migrate_to after=1s",
+		"the DC restarts in a migration":          "move resource=box to=node3\nkill daemon=crmd node=dc on=migrate_to after=1s",
+		"the host restarts crmd":                  "kill daemon=crmd node=node2",
+		"the host restarts lrmd":                  "kill daemon=lrmd node=node2",
+		"the host restarts cibd":                  "kill daemon=cibd node=node2",
+		"the guest crashes in maintenance":        "maintenance for=60s\ncrash-service resource=box after=5s\nkill daemon=crmd node=node2 after=30s",
+		"the host restarts crmd in maintenance":   "maintenance for=60s\nkill daemon=crmd node=node2 after=5s\nkill daemon=crmd node=dc after=20s",
+		"the host is cut off in maintenance":      "maintenance for=90s\npartition node=node2 after=5s for=50s",
+	} {
+		t.Run(name, func(t *testing.T) { playWithManualBoot(t, before+steps) })
+	}
+}
