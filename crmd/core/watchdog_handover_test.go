@@ -38,7 +38,9 @@ func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 	for name, tt := range map[string]struct {
 		config     string
 		movesFirst bool
+		cibLag     time.Duration // how late a node sees its own request to shut down in the CIB
 	}{
+		"the CIB lags behind the DC":    {config: watchdogConfig(), cibLag: time.Second},
 		"control with a power switch":   {config: fencedConfig()},
 		"control with an earlier move":  {config: watchdogConfig(), movesFirst: true},
 		"move after the others stopped": {config: watchdogConfig()},
@@ -51,6 +53,7 @@ func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 				c.runFor(30 * time.Second)
 			}
 			stop := func(n *simNode) {
+				n.last["cib"] = c.now + tt.cibLag
 				n.shutDown()
 				c.waitFor("the exit", time.Minute, n.hasLeft)
 				c.runFor(5 * time.Second)

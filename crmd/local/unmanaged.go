@@ -98,11 +98,17 @@ func (l *Node) retractsOnDeparture(n *peer.Node) bool {
 	return l.areTooFew(votes) && l.mayHaveUnmanaged() && l.Speakers.NewestOf(n.Member) >= wire.RecordsSince
 }
 
-// awaitsPeerRetraction reports whether a record that this controller must retract before it exits is still set.
+// awaitsPeerRetraction reports whether a record that this controller may have to retract before it exits is still set.
 func (l *Node) awaitsPeerRetraction() bool {
 	return slices.ContainsFunc(l.Peers.All(), func(n *peer.Node) bool {
-		return isSet(l.storedRecord(byWatchdog, n.UUID())) && l.retractsOnDeparture(n)
+		return isSet(l.storedRecord(byWatchdog, n.UUID())) && (l.retractsOnDeparture(n) || l.lagsBehindShutdownOrder())
 	})
+}
+
+// lagsBehindShutdownOrder reports whether the DC's order to shut down has overtaken this node's copy of the CIB. The copy then
+// lacks the request to shut down, and may also lack an earlier change such as the beginning of a maintenance.
+func (l *Node) lagsBehindShutdownOrder() bool {
+	return !l.Stale && l.Record(l.Peers.Get(l.Cfg.Self)).Is(nodes.Stopping) && !l.requestsShutdown(l.uuid)
 }
 
 // mayBeRetractedByPeers reports whether departing controllers may have retracted this node's watchdog record. The node must
