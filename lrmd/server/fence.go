@@ -118,8 +118,10 @@ func (s *service) Feed(ctx context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Fe
 	return &lrmdv1.FeedResponse{Name: name}, err
 }
 
-// Vouch passes the controller's report on the node's health to the SBD disk watcher. A late report is refused, because
-// the controller may have left since. A late notice that it has left is still valid, but does not count as healthy.
+// Vouch passes the controller's report on the node's health to the SBD disk watcher.
+//
+// A late report is refused, because the controller may have left since. A late notice that it has left is still valid,
+// but does not count as healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil
