@@ -79,6 +79,22 @@ func TestLastNodeIsNotFencedByWatchdogAfterALateManualMove(t *testing.T) {
 	}
 }
 
+// The CIB of node2 lags for longer than its controller waits at a shutdown. The controller then cannot retract the
+// watchdog record of node3, and must say so.
+func TestDepartingNodeReportsARecordThatItCouldNotRetract(t *testing.T) {
+	for lag, want := range map[time.Duration]int{time.Second: 0, 7 * time.Second: 1} {
+		c := clusterWithResourcesOnNode1(t, watchdogConfig())
+		c.enterMaintenance()
+		c.stopAndPowerOff(0)
+		c.nodes[1].last["cib"] = c.now + lag
+		c.nodes[1].shutDown()
+		c.waitFor("the exit", time.Minute, c.nodes[1].hasLeft)
+		if got := c.countLogged("could not be retracted"); got != want {
+			t.Errorf("with a lag of %v, the error was logged %d times, want %d", lag, got, want)
+		}
+	}
+}
+
 // An administrator moves r0 to node3 in maintenance mode and reboots the other nodes, which then cannot reach node3.
 func TestSparedNodeIsNotFencedByWatchdogWhenItsPeersReturn(t *testing.T) {
 	for name, config := range powerSwitchAndWatchdog() {

@@ -107,6 +107,11 @@ func (l *Node) continueDeparture() {
 	if (needsWatchdog || needsSBD || l.awaitsPeerRetraction()) && l.hasQuorum() && l.Now.Mono < d.until {
 		return
 	}
+	if l.awaitsPeerRetraction() && l.mayHaveUnmanaged() {
+		l.Log(step.Error, "leaving although the watchdog records of the remaining nodes could not be retracted; "+
+			"this node may later count them as fenced while they run unmanaged resources",
+			"remedy", "start the cluster stack on all nodes before the resources are managed again")
+	}
 	needsSBD = (needsSBD || l.mayMissArrivalWithSBD()) && !l.hasOutlastedPeers()
 	switch w := &l.watchdog; {
 	case needsSBD || needsWatchdog && (w.countsDown() || w.triedFeed):
