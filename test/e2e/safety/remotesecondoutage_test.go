@@ -32,8 +32,8 @@ func TestSecondOutageOfRemoteNodeIsNoticed(t *testing.T) {
 	monitored := configures(service + " op monitor interval=1s\n" + explicitConnection + "op monitor interval=30s timeout=10s")
 	firstOutage := func(c *cluster) {
 		c.signalProcesses(4, "remoted", syscall.SIGKILL)
-		c.awaitHolderLog("remote node lost")
-		c.awaitHolderLog(result + "1")
+		// The executor reports the recovery only if its own monitor has seen the failure.
+		c.awaitText("node2.log", `msg="operation failed"`)
 		startsRemote(c)
 		c.awaitHolderLog(result + "0")
 		c.pause(2 * time.Second)
