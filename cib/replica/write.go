@@ -78,11 +78,10 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	switch {
 	case out.Config:
 		return out.Result, changesConfig, nil
-	case !c.hasTerms():
-	case !addressesStatus(m.Req) && document.Equal(document.Child(old, "status"), document.Child(c.root, "status")):
-		// The write may repeat a configuration change, and has changed only attributes such as cib-last-written.
+	case c.hasTerms() && carriesConfig(m.Req):
+		// The write repeats the configuration, and has changed something else, such as cib-last-written.
 		return out.Result, repeatsConfig, nil
-	case !addressesStatus(m.Req) || revoked || c.mayRevoke(old, req.Data):
+	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data)):
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil
@@ -142,6 +141,12 @@ func isStatusSection(section string) bool {
 // addressesStatus reports whether a request clearly affects only the status section.
 func addressesStatus(req *sentRequest) bool {
 	return isStatusSection(req.Section) || statusPath().MatchString(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
+}
+
+// carriesConfig reports whether a request's data is a whole CIB or a patchset that includes the configuration.
+func carriesConfig(req *sentRequest) bool {
+	return !addressesStatus(req) &&
+		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
 }
 
 // effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It
