@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 }
 
 // labs holds the test containers. Tests use one lab in turn, and those that call t.Parallel share as many labs as run at
-// once. A test that measures a time must not call t.Parallel.
+// once. A test that checks a duration must not call t.Parallel.
 var labs = labPool{users: map[*lab.Lab]string{}}
 
 type labPool struct {
