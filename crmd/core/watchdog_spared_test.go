@@ -143,7 +143,10 @@ func TestWatchdogResetsANodeWithAManualServiceIfAFencedPeerCanGetTheDeviceVote(t
 			second.handleEvent(cleanupOf("r0"))
 			c.runFor(10 * time.Second)
 			second.changeOption("maintenance-mode", "false")
-			if c.runFor(2 * time.Minute); c.runningOn("r0") != second.name {
+			if c.runFor(time.Minute); !first.up { // Node2 does not trust the watchdog of a node that it has not seen.
+				second.handleEvent(step.ConfirmFenced{Token: 1 << 43, Node: first.name})
+			}
+			if c.runFor(time.Minute); c.runningOn("r0") != second.name {
 				c.fatalf("r0 runs on %q", c.runningOn("r0"))
 			}
 		})

@@ -132,7 +132,7 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 		n.ID != l.Cfg.Self && l.hasLeftResourcesBehind(n)
 	switch {
 	case denied && m == byWatchdog:
-		return fmt.Errorf("%s has no watchdog that is armed", n.Name)
+		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start its stack, or confirm that it is down", n.Name)
 	case denied:
 		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target", n.Name)
 	case isSet(evidence):

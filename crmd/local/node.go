@@ -70,6 +70,7 @@ func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, running: map[string]delayedRun{}}
 	l.handovers = map[string]handover{}
 	l.keys.pending = map[string]diskkeys.Use{}
+	l.unmanaged.unseen = map[string]bool{}
 	l.records = selfFencing{reliedOn: map[method]bool{}, writes: map[recordKey]*recordWrite{}}
 	// If the previous controller left the watchdog armed, assume that the other nodes still rely on it. Even if this
 	// node's CIB shows the self-fencing record as retracted, they may not have seen that change.

@@ -23,6 +23,8 @@ type unmanagedState struct {
 	configured bool // some setting in the configuration can make a resource unmanaged
 	recent     bool // resources have been unmanaged since the DC was last idle
 	unguarded  bool // resources are active although the watchdog is not armed, and that has been logged
+	// unseen holds the IDs of the nodes that have been absent since a cold start, including a time in maintenance mode.
+	unseen map[string]bool
 }
 
 // noteUnmanagedSettings looks for settings that can make a resource unmanaged. It ignores the rules of
@@ -81,6 +83,22 @@ func (l *Node) warnOfUnguardedResources() {
 			"remedy", "stop the resources, or let this node join the others before the resources are managed again")
 	}
 	l.unmanaged.unguarded = unguarded
+}
+
+// noteUnseenNodes records which nodes have been absent since a cold start while maintenance mode was on. Their watchdog
+// records prove nothing. Such a node may have left a service running and retracted its record without this node's knowledge,
+// or may have booted without quorum, so that nothing guards a service that was started there by hand.
+//
+// A fencing that began before the maintenance may still complete.
+func (l *Node) noteUnseenNodes() {
+	for _, n := range l.Peers.All() {
+		switch id := n.UUID(); {
+		case !l.Record(n).Is(nodes.Unknown, nodes.Pending) || l.HasHistory(id) || l.ShowsFenced(n):
+			delete(l.unmanaged.unseen, id)
+		case l.Options.Bool("maintenance-mode") && !l.Fences.TakesDown(n.Name):
+			l.unmanaged.unseen[id] = true
+		}
+	}
 }
 
 // retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That
