@@ -21,6 +21,7 @@ type activation struct {
 	Exited         bool   `json:"exited"` // the service was seen active without a main process
 	HadDaemon      bool   `json:"had_daemon"`
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
+	StatusWorks    bool   `json:"status_works"`     // the service's init script has reported that the service runs
 }
 
 // needsStopCommand reports whether only a stop command can undo the start. In contrast, a service with a daemon has
@@ -53,6 +54,14 @@ type activationStore struct {
 
 // observe updates and returns the record of a unit. If stopping is true, it also records the request to stop.
 func (s *activationStore) observe(name string, u unit, stopping bool) activation {
+	return s.update(name, u, func(a *activation) {
+		a.StopRequested = a.StopRequested || stopping
+		a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess // If it survives the stop, the stop fails anyway.
+	})
+}
+
+// update adds what u shows to the record of a unit, applies change to it, and returns it.
+func (s *activationStore) update(name string, u unit, change func(*activation)) activation {
 	if u.service.activated == 0 {
 		return activation{}
 	}
@@ -64,8 +73,7 @@ func (s *activationStore) observe(name string, u unit, stopping bool) activation
 		_ = json.Unmarshal(text, &old)
 	}
 	a := old.updated(u)
-	a.StopRequested = a.StopRequested || stopping
-	a.HadDaemon = a.HadDaemon || stopping && u.service.hasYoungProcess // If it survives the stop, the stop fails anyway.
+	change(&a)
 	s.records[name] = a
 	if a != old && (a.HasStopCommand || old.HasStopCommand) && s.dir != "" {
 		s.save(name, a)

@@ -31,8 +31,25 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning && c.isRunning(ctx, name) {
 		r = run(req)
 	}
+	if req.Action == "monitor" && isSuccess(r) {
+		r = c.confirmRunning(ctx, req, name, r)
+	}
 	c.track(ctx, req, name, r)
 	return r
+}
+
+// confirmRunning returns r, the result of a successful monitor, unless the script's unit has lost its daemon. A script that
+// asks systemd does not notice that.
+func (c *Class) confirmRunning(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
+	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
+	defer cancel()
+	u, err := c.currentState(ctx, name)
+	if err != nil || !c.hasLostDaemon(ctx, name, u) {
+		return r
+	}
+	failed := lostDaemonResult(name, u)
+	failed.Started, failed.Ended = r.Started, c.cfg.Clock.Wall()
+	return failed
 }
 
 // stopScript stops an init script whose hold unit has just been removed. During a shutdown of the machine, the removal
@@ -69,10 +86,15 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 
 // isRunning reports whether systemd says within a short time that a unit has a running daemon.
 func (c *Class) isRunning(ctx context.Context, name string) bool {
+	u, err := c.currentState(ctx, name)
+	return err == nil && u.sub == "running"
+}
+
+// currentState returns the state of a unit, or an error if systemd does not answer within a short time.
+func (c *Class) currentState(ctx context.Context, name string) (unit, error) {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
-	u, err := c.unitState(ctx, name)
-	return err == nil && u.sub == "running"
+	return c.unitState(ctx, name)
 }
 
 // hasStoppedCleanly reports whether a unit is inactive. If its stop command had failed, it would be marked as failed.

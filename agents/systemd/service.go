@@ -15,6 +15,7 @@ import (
 // ExecStop= and ExecStopPost=.
 type service struct {
 	activated      uint64 // ActiveEnterTimestampMonotonic, which identifies an activation
+	script         string // the init script from which the unit was generated, or ""
 	oneshot        bool
 	remains        bool // RemainAfterExit=yes
 	hasStopCommand bool
@@ -45,6 +46,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	commands, _ := p["ExecStop"].([][]any)
 	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
+	if source, _ := properties["SourcePath"].(string); filepath.Base(filepath.Dir(source)) == "init.d" {
+		s.script = source
+	}
 	s.remains, _ = p["RemainAfterExit"].(bool)
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {

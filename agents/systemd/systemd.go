@@ -46,6 +46,8 @@ type Config struct {
 	// StateDir is the directory for the records of services that must outlast this process. If it is empty,
 	// the records are kept only in memory.
 	StateDir string
+	// Env is the environment of the init scripts that a monitor runs.
+	Env []string
 }
 
 // A Class manages systemd units. It is safe for concurrent use.
@@ -263,6 +265,8 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		return missingUnitResult(name, u)
 	case isStopped(u):
 		return agents.Result{Exit: agents.NotRunning}
+	case c.hasLostDaemon(ctx, name, u):
+		return lostDaemonResult(name, u)
 	}
 	return agents.Result{}
 }

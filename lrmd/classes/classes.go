@@ -35,7 +35,9 @@ type Config struct {
 func New(cfg Config) *Table {
 	paths, base, run := cfg.Paths, Env(cfg), exec.Runner{Clock: cfg.Clock}
 	var scripts service.Scripts = lsb.New(lsb.Config{Dir: paths.Abs("/etc/init.d"), Env: base, Exec: run})
-	units := systemd.New(systemd.Config{Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd")})
+	units := systemd.New(systemd.Config{
+		Clock: cfg.Clock, Log: cfg.Log, StateDir: filepath.Join(paths.RunDir(), "lrmd", "systemd"), Env: base,
+	})
 	if paths.Root == "" || paths.Root == "/" { // The machine's units are unrelated to the scripts of a relocated node.
 		scripts = unitScripts{Scripts: scripts, units: units}
 	}

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package systemd
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/agents/exec"
+	"github.com/quorate/quorate/agents/lsb"
+	"github.com/quorate/quorate/internal/lazy"
+)
+
+// A unit that systemd generates from an init script stays active after its daemon has died, because systemd cannot tell
+// whether the script has a daemon. Only the script's status action knows that.
+
+// statusAction matches a script that has a case for the status action, or inherits one from init-d-script.
+var statusAction = lazy.Regexp(`(?m)^[^#\n]*\bstatus["']?\s*[|)]|/init-d-script\b`)
+
+// hasLostDaemon reports whether an active unit was generated from an init script whose daemon has died. It believes the
+// script only if the unit has no process left, and the script has reported the service as running since it was started.
+// Many scripts have a status action that never succeeds.
+func (c *Class) hasLostDaemon(ctx context.Context, name string, u unit) bool {
+	if u.service.script == "" || u.active != "active" {
+		return false
+	}
+	statusWorks := c.activations.observe(name, u, false).StatusWorks
+	if statusWorks && u.sub != "exited" {
+		return false
+	}
+	r := c.askScript(ctx, u.service.script)
+	if isSuccess(r) {
+		c.activations.update(name, u, func(a *activation) { a.StatusWorks = true })
+	}
+	return statusWorks && r.Status == agents.StatusDone && r.Exit == agents.NotRunning
+}
+
+// askScript runs the status action of an init script for at most half of the remaining time. It does not run a script
+// without that action, because such a script may ignore its argument and start the service.
+func (c *Class) askScript(ctx context.Context, path string) agents.Result {
+	text, err := os.ReadFile(path) //nolint:gosec // systemd has named the file.
+	if err != nil || !statusAction().Match(text) {
+		return agents.Result{Exit: agents.Unimplemented}
+	}
+	timeout := time.Until(halfway(ctx))
+	o := exec.Runner{Clock: c.cfg.Clock}.Run(ctx, exec.Command{
+		Path: path, Args: []string{"status"}, Dir: "/", Timeout: timeout,
+		Env: append(slices.Clone(c.cfg.Env), "SYSTEMCTL_SKIP_REDIRECT=1"),
+	})
+	return o.Result("Init script", path, timeout, lsb.StatusCode)
+}
+
+// lostDaemonResult does not report the service as stopped, because its unit needs a stop before it can start again.
+func lostDaemonResult(name string, u unit) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone,
+		"systemd unit %s has no process left, and %s reports that the service is not running", name, u.service.script)
+}

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// debianScript returns an init script that passes its actions on to systemd, as Debian's scripts do.
+func debianScript(body string) string { return "#!/bin/sh\n. /lib/lsb/init-functions\n" + body }
+
+// The unit that systemd generates from an init script stays active when the daemon dies. The cluster must restart such a
+// service, but must leave alone those whose scripts have a useless status action or none.
+func TestDeathOfADaemonBehindAGeneratedUnitIsRecovered(t *testing.T) {
+	daemon := debianScript(`name=${0##*/}
+case $1 in
+start) echo >>/run/$name.starts; start-stop-daemon -S -b -m -p /run/$name.pid -x /bin/sleep -- 1000 ;;
+stop) start-stop-daemon -K -o -p /run/$name.pid --remove-pidfile ;;
+status) status_of_proc -p /run/$name.pid /bin/sleep $name ;;
+esac
+`)
+	c := clusterWithUnits(t, map[string]string{
+		"/etc/init.d/db":       daemon,
+		"/etc/init.d/queue":    daemon,
+		"/etc/init.d/careless": debianScript("case $1 in\nstart) echo >>/run/careless.starts; sleep 3 & ;;\nstatus) exit 3 ;;\nesac\n"),
+		"/etc/init.d/eager":    debianScript("[ $1 = stop ] || echo >>/run/eager.starts\n"),
+	})
+	node := c.Node(1)
+	starts := func(name string) int { return strings.Count(c.run(node, "cat", "/run/"+name+".starts"), "\n") }
+	c.startGroupOnNode1("systemd:careless", "systemd:eager", "systemd:db", "lsb:queue")
+	for _, name := range []string{"queue", "db"} {
+		c.run(node, "sh", "-c", "kill -9 $(cat /run/"+name+".pid)")
+		for deadline := time.Now().Add(formTimeout); starts(name) < 2; time.Sleep(200 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatalf("%s was not restarted after its daemon died", name)
+			}
+		}
+		c.awaitResourceOn("r3", node)
+		c.awaitIdle()
+	}
+	for _, name := range []string{"careless", "eager"} {
+		if n := starts(name); n != 1 {
+			t.Errorf("%s was started %d times, want 1", name, n)
+		}
+	}
+	t.Log(c.run(node, "crm_mon", "-1"))
+}
