@@ -233,7 +233,7 @@ func (w *writer) finish() (Outcome, error) {
 	}
 	a, e, n := document.Versions(w.root)
 	oa, oe, on := document.Versions(w.old)
-	moved := a != oa || e != oe || w.rootSettingChanged()
+	moved := a != oa || e != oe || !HaveSameSettings(w.root, w.old)
 	if config || !w.isRootUnchanged() {
 		if err := w.validate(); err != nil {
 			return Outcome{}, err
@@ -252,11 +252,9 @@ func (w *writer) finish() (Outcome, error) {
 // must be stored like a configuration change, although it does not increment the epoch.
 var rootSettings = []string{"validate-with", "remote-tls-port", "remote-clear-port"}
 
-// rootSettingChanged reports whether the write changed one of rootSettings.
-func (w *writer) rootSettingChanged() bool {
-	return slices.ContainsFunc(rootSettings, func(name string) bool {
-		return document.Get(w.root, name) != document.Get(w.old, name)
-	})
+// HaveSameSettings reports whether two CIBs agree on the attributes of the root element that administrators set.
+func HaveSameSettings(a, b *etree.Element) bool {
+	return !slices.ContainsFunc(rootSettings, func(name string) bool { return document.Get(a, name) != document.Get(b, name) })
 }
 
 // isRootUnchanged reports whether the root element has the same attributes and the same kinds of

@@ -54,7 +54,7 @@ func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 		"to", operation.VersionOf(root).String(),
 		"node", ch.config.Node,
 	}
-	if document.Equal(own, chosen) {
+	if document.Equal(own, chosen) && (!lost || operation.HaveSameSettings(c.root, root)) {
 		c.notice(0, "replaced this node's CIB with a newer one from another node", fields...)
 		return
 	}

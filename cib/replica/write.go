@@ -81,7 +81,7 @@ func (c *Core) executeWrite(from messaging.MemberID, m *message) (cib.Result, ef
 	case c.hasTerms() && carriesConfig(m.Req):
 		// The write repeats the configuration, and has changed something else, such as cib-last-written.
 		return out.Result, repeatsConfig, nil
-	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data)):
+	case c.hasTerms() && (revoked || c.mayRevoke(old, req.Data) || searchesAllSections(m.Req)):
 		return out.Result, needsStorage, nil
 	}
 	return out.Result, affectsStatus, nil
@@ -121,8 +121,7 @@ func (a *cachedResult) effectOfRetry(m *message) effect {
 // statusTags matches the names of elements that occur only in the status section.
 const statusTags = `(status|node_state|transient_attributes|lrm\w*|tickets|ticket_state)`
 
-// statusPath matches XPath expressions that clearly cannot select anything outside the status
-// section.
+// statusPath matches XPath expressions that begin in the status section.
 var statusPath = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^/+(cib/+)?` + statusTags + `([/\[]|$)`)
 })
@@ -138,15 +137,33 @@ func isStatusSection(section string) bool {
 	return len(path) > 0 && path[0] == "status"
 }
 
+// isStatusPath reports whether each part of an XPath expression begins in the status section and stays there.
+func isStatusPath(path string) bool {
+	for part := range strings.SplitSeq(path, "|") {
+		if !statusPath().MatchString(strings.TrimSpace(part)) || strings.Contains(part, "/..") || strings.Contains(part, "::") {
+			return false
+		}
+	}
+	return true
+}
+
 // addressesStatus reports whether a request clearly affects only the status section.
 func addressesStatus(req *sentRequest) bool {
-	return isStatusSection(req.Section) || statusPath().MatchString(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
+	return isStatusSection(req.Section) || isStatusPath(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
 }
 
 // carriesConfig reports whether a request's data is a whole CIB or a patchset that includes the configuration.
 func carriesConfig(req *sentRequest) bool {
 	return !addressesStatus(req) &&
 		(bytes.Contains(req.Data, []byte("<configuration")) || bytes.Contains(req.Data, []byte("/cib/configuration")))
+}
+
+// searchesAllSections reports whether a request may find its targets in any section. If it has changed only the status,
+// it may still repeat a configuration change that is not stored, or miss one that this replica lacks. It gets no [stamp],
+// because a mere status change would then outrank the configuration of an absent node.
+func searchesAllSections(req *sentRequest) bool {
+	searches := req.XPath != "" || req.Op == cib.OpDelete || req.Op == cib.OpDeleteAll
+	return searches && !req.HeldOnly && !addressesStatus(req)
 }
 
 // effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It

@@ -1,0 +1,127 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// requestAs sends a request, and records its answer under the given name.
+func (w *simCluster) requestAs(n *node, name string, req cib.Request) {
+	n.asked[n.next+1] = name
+	w.request(n, req)
+}
+
+func (w *simCluster) setTransientAttr(n *node, name, value string) {
+	n.next++
+	w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: name, Value: value}}})
+	w.drain()
+}
+
+// Node 1 is down while node 2 is put in standby. The cluster is stopped and started again, and node 1's cibd is the first
+// to run in a ring with quorum. The administrator ends all standby with
+// "cibadmin --delete-all --force --xpath //nvpair[@name='standby']". If that succeeds, no node may remain in standby.
+func TestDeletionThatAlsoMatchesStatusSurvivesIfAcknowledged(t *testing.T) {
+	withControl(t, "a transient attribute matches too", func(t *testing.T, transient bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		outdated, other := w.nodes[0], w.nodes[1]
+		w.crash(outdated)
+		w.drain()
+		w.requestAs(other, "standby", cib.Request{Op: cib.OpCreate, Section: "nodes", Data: []byte(`<node id="2" uname="node2">` +
+			`<instance_attributes id="nodes-2"><nvpair id="nodes-2-standby" name="standby" value="on"/></instance_attributes></node>`)})
+		w.drain()
+		if !w.safe["standby"] {
+			t.Fatal("the standby was not acknowledged with quorum")
+		}
+		w.rebootOnly(outdated)
+		w.boot(other)
+		w.drain()
+		if transient {
+			w.setTransientAttr(outdated, "standby", "on")
+		}
+		w.requestAs(outdated, "deletion", cib.Request{Op: cib.OpDeleteAll, Force: true, XPath: "//nvpair[@name='standby']"})
+		w.drain()
+		acknowledged := w.acked["deletion"] && outdated.quorate
+		w.healAndDrain()
+		if acknowledged && has(outdated.core.Root(), "nodes-2-standby") {
+			t.Error("the deletion was acknowledged with quorum, but node 2 is still in standby")
+		}
+	})
+}
+
+// The administrator deletes a resource and its history with "cibadmin --delete-all --force --xpath //*[@id='old']" on a
+// node whose disk has failed, and gets an error. The controller records the stop of the resource, and the administrator
+// repeats the command. If that succeeds, the resource must stay deleted after a power failure.
+func TestRepeatedDeletionThatAlsoMatchesStatusWaitsForDisk(t *testing.T) {
+	withControl(t, "the history matches too", func(t *testing.T, history bool) {
+		w := newRunningCluster(t, 1, nil)
+		n := w.nodes[0]
+		w.request(n, putResource("old"))
+		w.drain()
+		n.diskFails = true
+		for _, attempt := range []string{"first", "second"} {
+			w.requestAs(n, attempt, cib.Request{Op: cib.OpDeleteAll, Force: true, XPath: "//*[@id='old']"})
+			w.drain(n)
+			w.save(n)
+			if history {
+				w.request(n, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, HeldOnly: true, Data: []byte(
+					`<node_state id="1"><lrm id="1"><lrm_resources><lrm_resource id="old"/></lrm_resources></lrm></node_state>`)})
+				w.drain(n)
+			}
+		}
+		if w.acked["first"] {
+			t.Fatal("the first attempt was acknowledged")
+		}
+		w.powerOff()
+		w.healAndDrain()
+		if w.safe["second"] && has(n.core.Root(), "old") {
+			t.Error("the deletion was acknowledged with quorum, but the resource is back")
+		}
+	})
+}
+
+// A change that loses a merge must be saved, even if it changed only a setting of the root element.
+func TestDiscardedRootSettingIsSaved(t *testing.T) {
+	withControl(t, "only a root setting", func(t *testing.T, rootOnly bool) {
+		w := newRunningCluster(t, 3, nil)
+		w.quiet = true
+		isolated := w.nodes[2]
+		w.isolate(isolated)
+		w.drain()
+		req := putResource("lost")
+		if rootOnly {
+			req = cib.Request{Op: cib.OpModify, Data: []byte(`<cib remote-tls-port="1234"/>`)}
+		}
+		w.requestAs(isolated, "change", req)
+		w.drain()
+		if !w.acked["change"] {
+			t.Fatal("the change was refused")
+		}
+		w.healAndDrain()
+		root := isolated.core.Root()
+		if !has(root, "lost") && document.Get(root, "remote-tls-port") == "" && len(isolated.discarded) == 0 {
+			t.Errorf("the change was discarded without being saved; the log ends with %q", isolated.log[len(isolated.log)-3:])
+		}
+	})
+}
+
+func TestOnlyPathsThatStayInTheStatusSectionCountAsStatusWrites(t *testing.T) {
+	for path, want := range map[string]bool{
+		"/cib/status/node_state[@id='1']/lrm":          true,
+		"//lrm_resource[@id='a'] | //ticket_state":     true,
+		"//node_state[@id='1'] | //node[@id='1']":      false,
+		"/cib/status/../configuration/nodes/node":      false,
+		"//node_state/ancestor::cib//nvpair[@id='id']": false,
+		"": false,
+	} {
+		if got := isStatusPath(path); got != want {
+			t.Errorf("isStatusPath(%q) = %t, want %t", path, got, want)
+		}
+	}
+}
