@@ -33,6 +33,8 @@ func (s *nodeStates) syncRemoteEntries() {
 		case status.IsMarkedInUse(s.Root, name):
 			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) {
 				s.unmarkRemote(name)
+			} else {
+				s.syncRemoteCutOff(name)
 			}
 		case kind == "remote" && s.Options.Bool("stonith-enabled") && !s.IsRemoteIdle(name):
 			s.markRemote(name)
@@ -88,6 +90,7 @@ func (s *nodeStates) markRemote(name string) {
 // The same applies to a node entry that is marked with [temporaryEntry].
 func (s *nodeStates) unmarkRemote(name string) {
 	s.Log(step.Info, "a removed remote node no longer runs resources", "node", name)
+	s.clearRemoteCutOff(name)
 	entry := fmt.Sprintf("/configuration/nodes/node[@id='%s']", xpathSafe(name))
 	mark := fmt.Sprintf("nvpair[@name='%s']", status.InUseAttr)
 	for _, path := range []string{

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/crmd/view"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -43,8 +44,8 @@ const whyUnjoined = "the node has not joined, so its resources are unknown"
 // whyOldCopyIsUnsafe returns a message about a resource that must stop before its node is unfenced, or "" if there is none.
 func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	n := f.Peers.ByName(name)
-	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing, f.unseenNode()
-	switch id := f.staleResource(name, uuid, wasCutOff || unseen != ""); {
+	wasCutOff, unseen := n != nil && f.Record(n).AwaitsUnfencing || f.IsRemoteCutOff(name), f.unseenNode()
+	switch id := staleResource(f.Cluster, name, uuid, wasCutOff || unseen != ""); {
 	case id == "":
 		return ""
 	case wasCutOff || unseen == "":
@@ -75,11 +76,11 @@ func (f *fencer) unseenNode() string {
 // If mayBeCutOff is true, the target may have been fenced from storage, and every active resource that requires
 // unfencing is unsafe. Otherwise a resource is unsafe only if it is also active on another node. A resource whose
 // history was erased counts as active until it is probed.
-func (f *fencer) staleResource(name, uuid string, mayBeCutOff bool) string {
-	if !mayBeCutOff && !f.Runs(uuid) {
+func staleResource(v *view.Cluster, name, uuid string, mayBeCutOff bool) string {
+	if !mayBeCutOff && !v.Runs(uuid) {
 		return ""
 	}
-	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
+	c, err := status.Unpack(v.Root, status.Settings{Now: v.Now.Wall})
 	if err != nil {
 		return "" // Unlikely, because the scheduler has just parsed the same CIB.
 	}

@@ -30,12 +30,11 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 		return nil
 	}
 	n := c.FindNode(r.name)
-	if n == nil || n.RemoteFenced || isFenced {
+	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// The CIB does not show the node as fenced, but that record may have been lost with the status section. A
-	// resource that has been recovered on another node proves that there was a fencing, so return only those
-	// resources.
+	// A DC of an older release records the fencing only in the status section, which may have been lost. A resource that
+	// has been recovered on another node proves that there was a fencing, so return only those resources.
 	return slices.DeleteFunc(names, func(id string) bool {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)

@@ -43,8 +43,26 @@ func (c *Cluster) DefinedRemotes() []string {
 // InUseUpdate returns a request that sets [status.InUseAttr] for a remote node, and creates the node's entry if
 // necessary. The entry also gets the description, unless that is empty.
 func (c *Cluster) InUseUpdate(name, address, description string) cib.Request {
-	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: status.InUseAttr}
-	section, entry := place.Update(c.Root, status.InUseValue(address))
+	return c.remoteAttrUpdate(name, status.InUseAttr, status.InUseValue(address), description)
+}
+
+// RemoteCutOffAttr is a permanent attribute of a remote node. It means that the node was fenced, possibly only from its
+// storage, and may still run resources that have been recovered elsewhere.
+const RemoteCutOffAttr = "remote-cut-off"
+
+// RemoteCutOffUpdate returns a request that sets [RemoteCutOffAttr] for a remote node.
+func (c *Cluster) RemoteCutOffUpdate(name string) cib.Request {
+	return c.remoteAttrUpdate(name, RemoteCutOffAttr, "true", "")
+}
+
+// IsRemoteCutOff reports whether a remote node has [RemoteCutOffAttr].
+func (c *Cluster) IsRemoteCutOff(name string) bool {
+	return len(attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, Name: RemoteCutOffAttr})) > 0
+}
+
+func (c *Cluster) remoteAttrUpdate(name, attr, value, description string) cib.Request {
+	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: name, NodeName: name, Name: attr}
+	section, entry := place.Update(c.Root, value)
 	document.Set(entry, "type", "remote")
 	if description != "" {
 		document.Set(entry, "description", description)
