@@ -136,11 +136,23 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	case denied:
 		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target", n.Name)
 	case isSet(evidence):
-		return nil
+		return l.checkClientTarget(n)
 	case m == byWatchdog:
 		return fmt.Errorf("there is no record that %s arms a watchdog: start its stack, or confirm that it is down", n.Name)
 	}
 	return fmt.Errorf("there is no record that %s watches the SBD disks: start its stack, or confirm that it is down", n.Name)
+}
+
+// checkClientTarget returns an error if a client has asked to fence a node that has stopped its stack. The records of such
+// a node stay set, because it runs no resources, but nothing resets it. A client may need the reset for a program that
+// runs outside the cluster.
+func (l *Node) checkClientTarget(n *peer.Node) error {
+	isStopped := !n.Ring && l.Record(n).Is(nodes.Stopped, nodes.Detached) && !l.wasFenced(n)
+	if !isStopped || !l.Fences.ClientAsks(n.Name, func(string) bool { return true }) {
+		return nil
+	}
+	return fmt.Errorf("%s has stopped its cluster stack, so it does not reset itself: "+
+		"switch it off, and run stonith_admin --confirm %[1]s", n.Name)
 }
 
 // isWaitingToArm reports whether a node runs no resources and has not tried to arm its watchdog yet. This happens if

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// A node that has stopped its stack neither arms a watchdog nor watches the SBD disks. A client that asks to fence it may
+// depend on the reset, so the request must fail. A node that has crashed can be fenced.
+func TestClientCannotFenceAStoppedNodeByWatchdogOrSBD(t *testing.T) {
+	for method, start := range map[string]func(*testing.T) *cluster{
+		"watchdog": func(t *testing.T) *cluster { return clusterWithResourcesOnNode1(t, watchdogConfig()) },
+		"SBD":      func(t *testing.T) *cluster { return sbdClusterWithIdleNode2(t, 3, "false") },
+	} {
+		for end, isStopped := range map[string]bool{"crashed": false, "stopped": true} {
+			t.Run(method+" "+end, func(t *testing.T) {
+				c := start(t)
+				if isStopped {
+					c.stopAndPowerOff(1)
+				} else {
+					c.crash(1)
+					c.runFor(time.Minute)
+				}
+				const token = step.Token(1 << 42)
+				c.nodes[0].handleEvent(step.Fence{Token: token, Node: "node2", Action: "reboot"})
+				c.runFor(2 * time.Minute)
+				err, answered := c.nodes[0].replies[token]
+				if !answered || (err != nil) != isStopped || isStopped && !strings.Contains(err.Error(), "confirm") {
+					c.fatalf("answered: %t, with the error %v", answered, err)
+				}
+			})
+		}
+	}
+}
