@@ -17,6 +17,9 @@ func (r *rsc) canMigrate(current *node) bool {
 	if r.Is(status.IsConnection) && current == r.HandedTo {
 		return false // an earlier migration of the connection to this node lost its source and never finished
 	}
+	if r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
+		return false // The instance would arrive promoted, but the history of a migration does not record a role.
+	}
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
 		!slices.Contains(r.s.noMigration, r.ID)

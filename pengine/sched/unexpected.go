@@ -14,6 +14,9 @@ func (r *rsc) mayKeepExpectedCopy() bool {
 	if !r.s.c.IsRunByQuorate() {
 		return true
 	}
+	if r.FailedTarget != nil {
+		return false // After a failed migration, it is not known on which of the two nodes the resource runs.
+	}
 	mustStop := slices.ContainsFunc(r.findTask(taskStop, r.node(), true), func(a *action) bool { return !a.is(optional) })
 	return r.activeOn(r.node()) && !mustStop && r.guestToReset() == nil && !slices.Contains(r.s.noMigration, r.ID)
 }

@@ -176,10 +176,14 @@ func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool 
 
 func (h *entry) isRecordedByQuorate() bool { return document.Get(h.xml, SequenceAttr) != "" }
 
+// changesState reports whether an entry is a start, stop or migration. A promotion or demotion stands for the start
+// whose entry it has replaced. For compatibility, that does not apply to an entry that comes from Pacemaker.
 func changesState(op *etree.Element) bool {
 	switch document.Get(op, "operation") {
 	case "start", "stop", "migrate_to", "migrate_from":
 		return true
+	case "promote", "demote":
+		return document.Get(op, SequenceAttr) != ""
 	}
 	return false
 }
@@ -422,7 +426,7 @@ func MayStillMigrate(history, to *etree.Element) bool {
 func endsMigration(op *etree.Element) bool {
 	rc := ExitCode(intAttr(op, "rc-code", 1))
 	switch document.Get(op, "operation") {
-	case "start", "migrate_from":
+	case "start", "migrate_from", "promote", "demote":
 		return true
 	case "stop":
 		return rc == ExitOK
