@@ -165,7 +165,13 @@ func (c *config) document() string {
 	c.writeTopology(&x)
 	x.add(`<rsc_defaults><meta_attributes id="defaults">`)
 	x.pair("defaults", "resource-stickiness", "100")
-	x.add(`</meta_attributes></rsc_defaults></configuration><status/></cib>`)
+	x.add(`</meta_attributes></rsc_defaults>`)
+	if c.line.has("record-pending") {
+		x.add(`<op_defaults><meta_attributes id="operations">`)
+		x.pairsOf("operations", c.line, extraOperationOptions)
+		x.add(`</meta_attributes></op_defaults>`)
+	}
+	x.add(`</configuration><status/></cib>`)
 	return x.String()
 }
 
@@ -178,6 +184,7 @@ func (c *config) writeOptions(x *xmlText) {
 	for _, name := range []string{"no-quorum-policy", "batch-limit", "node-action-limit", "stonith-action"} {
 		x.pair("option", name, c.line.text(name, ""))
 	}
+	x.pairsOf("option", c.line, extraClusterOptions)
 	x.add(`</cluster_property_set></crm_config>`)
 }
 
@@ -217,6 +224,7 @@ func (r *resource) write(x *xmlText) {
 		x.pair(r.topLevelID(), "promotable", fmt.Sprint(r.kind == "promotable"))
 		x.pair(r.topLevelID(), "notify", r.line.text("notify", ""))
 		x.pair(r.topLevelID(), "priority", r.line.text("priority", ""))
+		x.pairsOf(r.topLevelID(), r.line, extraCloneOptions)
 		if r.kind == "unique" {
 			x.pair(r.topLevelID(), "globally-unique", "true")
 			x.pair(r.topLevelID(), "clone-node-max", "2")
@@ -236,7 +244,8 @@ func (r *resource) write(x *xmlText) {
 		x.pair(r.name, name, r.line.text(name, ""))
 	}
 	x.pair(r.name, "remote-node", r.guest)
-	if r.kind == "vm" {
+	x.pairsOf(r.name, r.line, extraPrimitiveOptions)
+	if r.kind == "vm" && !r.line.has("allow-migrate") {
 		x.pair(r.name, "allow-migrate", "true")
 	}
 	x.add(`</meta_attributes><operations>`)

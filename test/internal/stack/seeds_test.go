@@ -24,7 +24,7 @@ var (
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
-	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; fencing:SEED, routine:SEED and late:SEED name other generators")
+	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; fencing:SEED, routine:SEED, late:SEED and options:SEED name other generators")
 )
 
 // A family is a generator of scenarios, with its default numbers of seeds without and with -short.
@@ -42,7 +42,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
-// The next three names match "-run Random" on purpose, so that a long run covers all families of scenarios.
+// The next four names match "-run Random" on purpose, so that a long run covers all families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
 }
@@ -53,6 +53,10 @@ func TestRandomRoutineScenariosKeepTheGuarantees(t *testing.T) {
 
 func TestRandomLateAnswersKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateLateAnswers, quick: 35, short: 4}.test(t)
+}
+
+func TestRandomOptionsKeepTheGuarantees(t *testing.T) {
+	family{generate: GenerateOptions, quick: 60, short: 4}.test(t)
 }
 
 func (fam family) test(t *testing.T) {
@@ -162,6 +166,8 @@ func TestReplay(t *testing.T) {
 		s = GenerateRoutine(seed)
 	} else if _, err := fmt.Sscanf(*replay, "late:%d", &seed); err == nil {
 		s = GenerateLateAnswers(seed)
+	} else if _, err := fmt.Sscanf(*replay, "options:%d", &seed); err == nil {
+		s = GenerateOptions(seed)
 	} else {
 		s = readScenario(t, *replay)
 	}

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// These settings must not affect any guarantee, so the checkers ignore them. Each is listed with a value other than
+// its default.
+var (
+	extraClusterOptions = []Arg{
+		{"start-failure-is-fatal", "false"}, {"concurrent-fencing", "false"}, {"priority-fencing-delay", "5s"},
+		{"transition-delay", "2s"}, {"migration-limit", "1"}, {"placement-strategy", "balanced"},
+		{"node-pending-timeout", "60s"}, {"cluster-recheck-interval", "20s"},
+	}
+	extraPrimitiveOptions = []Arg{{"allow-migrate", "true"}, {"multiple-active", "stop_unexpected"}, {"critical", "false"}}
+	extraCloneOptions     = []Arg{{"interleave", "true"}, {"ordered", "true"}}
+	extraOperationOptions = []Arg{{"record-pending", "false"}}
+)
+
+// GenerateOptions returns a scenario of [Generate] or [GenerateRoutine] with a random selection of less common settings.
+// Many faults show only if two such settings meet, as with live migration and a promotable clone.
+func GenerateOptions(seed uint64) Scenario {
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 6))} //nolint:gosec // a seed must be repeatable
+	s := oneOf(g, Generate, Generate, Generate, GenerateRoutine)(g.rng.Uint64())
+	for i, l := range s {
+		switch l.Verb {
+		case "cluster":
+			s[i] = g.withSomeOf(l, 20, slices.Concat(extraClusterOptions, extraOperationOptions))
+		case "resource":
+			s[i] = g.withSomeOf(l, 50, extraPrimitiveOptions)
+			if l.has("kind") && l.text("kind", "") != "vm" {
+				s[i] = g.withSomeOf(s[i], 40, extraCloneOptions)
+			}
+		}
+	}
+	return s
+}
+
+// withSomeOf adds each of the arguments to a line with a probability of p percent.
+func (g *generator) withSomeOf(l Line, p int, args []Arg) Line {
+	for _, a := range args {
+		l = l.withArg(a.Name, g.maybeOneOf(p, a.Value))
+	}
+	return l
+}
+
+// pairsOf adds an nvpair element for each of the options that a line sets.
+func (x *xmlText) pairsOf(owner string, l Line, options []Arg) {
+	for _, o := range options {
+		x.pair(owner, o.Name, l.text(o.Name, ""))
+	}
+}
