@@ -147,9 +147,9 @@ func isStatusPath(path string) bool {
 	return true
 }
 
-// addressesStatus reports whether a request clearly affects only the status section.
+// addressesStatus reports whether a request is meant for the status section. An XPath expression may still leave it.
 func addressesStatus(req *sentRequest) bool {
-	return isStatusSection(req.Section) || isStatusPath(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
+	return isStatusSection(req.Section) || statusPath().MatchString(req.XPath) || req.XPath == "" && statusData().Match(req.Data)
 }
 
 // carriesConfig reports whether a request's data is a whole CIB or a patchset that includes the configuration.
@@ -162,8 +162,13 @@ func carriesConfig(req *sentRequest) bool {
 // it may still repeat a configuration change that is not stored, or miss one that this replica lacks. It gets no [stamp],
 // because a mere status change would then outrank the configuration of an absent node.
 func searchesAllSections(req *sentRequest) bool {
-	searches := req.XPath != "" || req.Op == cib.OpDelete || req.Op == cib.OpDeleteAll
-	return searches && !req.HeldOnly && !addressesStatus(req)
+	switch {
+	case req.HeldOnly:
+		return false
+	case req.XPath != "":
+		return !isStatusPath(req.XPath)
+	}
+	return (req.Op == cib.OpDelete || req.Op == cib.OpDeleteAll) && !addressesStatus(req)
 }
 
 // effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It

@@ -341,9 +341,6 @@ func (f *fencer) onFenced(e fencing.Event) {
 func (f *fencer) onUnfenced(n *peer.Node, e fencing.Event) {
 	if f.EndsCutOff(e) {
 		f.states.clearCutOff(n)
-		if name := f.Remote(e.Target); name != "" {
-			f.states.onRemoteUnfenced(name)
-		}
 	}
 	switch {
 	case e.ID != f.unfenceIDs[strings.ToLower(e.Target)]:

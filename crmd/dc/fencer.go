@@ -48,7 +48,6 @@ type fenceJoins interface {
 type fenceStates interface {
 	markDown(n *peer.Node, then func(error))
 	clearCutOff(n *peer.Node)
-	onRemoteUnfenced(name string)
 	dropFenceDevices(n *peer.Node) bool
 	markRemoteDown(name string, then func(error))
 	markUnlistedDown(name string, then func(error)) bool

@@ -16,7 +16,8 @@ import (
 
 // A remote node that was fenced from storage keeps its services running, and cannot stop them by itself. The status
 // section forgets that fencing at a cold start, or when a connection that has survived a split is recorded again. The DC
-// therefore keeps [view.RemoteCutOffAttr] set until the node no longer runs its old resources.
+// therefore keeps [view.RemoteCutOffAttr] set until the node no longer runs its old resources, even if its connection is
+// deleted meanwhile.
 
 // syncRemoteCutOff sets or deletes the cut-off mark of a remote node that is in use.
 func (s *nodeStates) syncRemoteCutOff(name string) {
@@ -25,27 +26,14 @@ func (s *nodeStates) syncRemoteCutOff(name string) {
 	switch {
 	case s.IsRemoteCutOff(name):
 		// The holder of the connection resets node_fenced only after it has recorded the node's resources.
-		if isConnected && fencedAt == "0" && staleResource(s.Cluster, name, name, true) == "" {
-			s.clearRemoteCutOff(name)
+		isUnfenced := !slices.Contains([]string{"", "0"}, s.Seen.Attr(name, "#node-unfenced"))
+		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
+			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)
+			s.writer.removeEntries("unfencing of "+name, path, func(cib.Version, error) {})
 		}
 	case isConnected || fencedAt == "" || fencedAt == "0":
 	case slices.ContainsFunc(s.Devices(""), func(d fencing.Device) bool { return d.Unfences }):
 		s.Log(step.Info, "recording in the nodes section of the CIB that a fenced remote node may still run resources", "node", name)
 		s.writer.write("fencing of "+name, s.RemoteCutOffUpdate(name))
-	}
-}
-
-// onRemoteUnfenced deletes the cut-off mark of a remote node. It keeps the mark of a node that is not connected, because
-// the resources of that node were unknown when the unfencing was allowed.
-func (s *nodeStates) onRemoteUnfenced(name string) {
-	if document.Get(s.NodeState(name), "in_ccm") == "true" {
-		s.clearRemoteCutOff(name)
-	}
-}
-
-func (s *nodeStates) clearRemoteCutOff(name string) {
-	if s.IsRemoteCutOff(name) {
-		path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)
-		s.writer.removeEntries("unfencing of "+name, path, func(cib.Version, error) {})
 	}
 }

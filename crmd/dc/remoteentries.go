@@ -90,7 +90,6 @@ func (s *nodeStates) markRemote(name string) {
 // The same applies to a node entry that is marked with [temporaryEntry].
 func (s *nodeStates) unmarkRemote(name string) {
 	s.Log(step.Info, "a removed remote node no longer runs resources", "node", name)
-	s.clearRemoteCutOff(name)
 	entry := fmt.Sprintf("/configuration/nodes/node[@id='%s']", xpathSafe(name))
 	mark := fmt.Sprintf("nvpair[@name='%s']", status.InUseAttr)
 	for _, path := range []string{

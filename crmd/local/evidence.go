@@ -134,7 +134,8 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	case denied && m == byWatchdog:
 		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start its stack, or confirm that it is down", n.Name)
 	case denied:
-		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target", n.Name)
+		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target; "+
+			"if it is absent, start its stack or confirm that it is down", n.Name)
 	case isSet(evidence):
 		return l.checkClientTarget(n)
 	case m == byWatchdog:

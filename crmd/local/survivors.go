@@ -33,12 +33,33 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	if n == nil || n.RemoteFenced || isFenced || l.IsRemoteCutOff(r.name) {
 		return names
 	}
-	// A DC of an older release records the fencing only in the status section, which may have been lost. A resource that
-	// has been recovered on another node proves that there was a fencing, so return only those resources.
+	// The record of a fencing is missing if an older release was the DC, or if a backup was restored. A resource that has been
+	// recovered on another node proves that there was a fencing, so return only those resources.
+	known := history.NewNode(r.name, r.name)
+	known.Restore(snap, nil)
 	return slices.DeleteFunc(names, func(id string) bool {
+		if i, _ := known.Instance(id); i.Promoted && isFullyPromotedElsewhere(c.FindResource(id, status.MatchBasename), n) {
+			return false
+		}
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)
 	})
+}
+
+// isFullyPromotedElsewhere reports whether the clone of an instance has as many promoted instances on other nodes than
+// n as it may have. The instance may be nil.
+func isFullyPromotedElsewhere(instance *status.Resource, n *status.Node) bool {
+	if instance == nil {
+		return false
+	}
+	clone, promoted := instance.Top(false), 0
+	for _, child := range clone.Children {
+		other := child.Find(status.StripInstance(instance.ID), status.MatchBasename)
+		if other != nil && other.Role == status.RolePromoted && !slices.Contains(other.ActiveOn, n) {
+			promoted++
+		}
+	}
+	return promoted > 0 && promoted >= clone.PromotedMax
 }
 
 // mayBeRunning returns the sorted names of the resources that may be running according to the snapshot of a

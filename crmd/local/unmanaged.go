@@ -85,9 +85,9 @@ func (l *Node) warnOfUnguardedResources() {
 	l.unmanaged.unguarded = unguarded
 }
 
-// noteUnseenNodes records which nodes have been absent since a cold start while maintenance mode was on. Their watchdog
-// records prove nothing. Such a node may have left a service running and retracted its record without this node's knowledge,
-// or may have booted without quorum, so that nothing guards a service that was started there by hand.
+// noteUnseenNodes records which nodes have been absent since a cold start while maintenance mode was on. Their
+// self-fencing records prove nothing. Such a node may have left a service running and retracted its records without this
+// node's knowledge. It may also lack a stack or quorum, so that nothing guards a service that was started there by hand.
 //
 // A fencing that began before the maintenance may still complete.
 func (l *Node) noteUnseenNodes() {

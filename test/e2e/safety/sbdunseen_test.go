@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"testing"
+	"time"
+)
+
+// All nodes lose power in maintenance mode. Node2 and node3 start again, and the administrator starts the service by hand
+// on node1. If the stack of node1 has not started, nothing there reads a poison pill, so SBD must not count it as fenced
+// when the maintenance ends. In the control, the stack of node1 runs outside the cluster.
+func TestSBDDoesNotFenceANodeThatWasUnseenInMaintenanceMode(t *testing.T) {
+	bin := fakeWatchdogPrograms(t)
+	withControl(t, func(t *testing.T, withoutStack bool) {
+		c := newSBDCluster(t, bin, 3, []string{"a"})
+		c.run(2, "crm -w maintenance on")
+		c.powerOff(1, 2, 3)
+		c.cutOffFromPeers(1)
+		if !withoutStack {
+			c.boot(1)
+		}
+		c.boot(2)
+		c.boot(3)
+		c.awaitOnline(2, 3)
+		c.awaitIdle(2)
+		c.write("active-node1", 0o644, "")
+		c.run(2, "crm maintenance off")
+		c.checkOneInstanceWithWatchdogs(3, 25*time.Second)
+	})
+}
