@@ -355,6 +355,9 @@ func (r *agentRun) migrateService(source, target *machine) lrmd.ExitCode {
 	s.arriving = target != r.m || r.op.Params["size"] != s.size
 	target.services[s.name] = s
 	target.fencingStatus.needsTicket = target.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
+	if guest := r.w.machine(r.spec.guest); guest != nil && guest.remote.host == source {
+		guest.remote.host = target
+	}
 	r.w.logf(target, "agent: %s has arrived", s.name)
 	return outcome.OK
 }

@@ -48,6 +48,8 @@
 //	          pull=yes if migrate_from moves the service instead of migrate_to, and the name
 //	          of an action with the time that it takes
 //
+// The file generate_options.go lists further settings of "cluster" and "resource".
+//
 // A cluster without "device" lines has one power switch. The device kind "strips" stands for two redundant power
 // strips, so a machine is off only while both are off. The kinds "fabric" and "reservation" cut a machine off from
 // the shared disks but leave it running. A fabric with two paths consists of two devices, and either path gives

@@ -16,7 +16,7 @@ var (
 		{"transition-delay", "2s"}, {"migration-limit", "1"}, {"placement-strategy", "balanced"},
 		{"node-pending-timeout", "60s"}, {"cluster-recheck-interval", "20s"},
 	}
-	extraPrimitiveOptions = []Arg{{"allow-migrate", "true"}, {"multiple-active", "stop_unexpected"}, {"critical", "false"}}
+	extraPrimitiveOptions = []Arg{{"allow-migrate", "true"}, {"multiple-active", "stop_unexpected"}}
 	extraCloneOptions     = []Arg{{"interleave", "true"}, {"ordered", "true"}}
 	extraOperationOptions = []Arg{{"record-pending", "false"}}
 )
