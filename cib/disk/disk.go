@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/beevik/etree"
 	"golang.org/x/sys/unix"
@@ -211,6 +212,19 @@ func (s *Store) listBackups() []backup {
 	return list
 }
 
+// keepBackupsInOrder makes backup n newer than the one before it, even if the clock has been set back. The numbers of
+// the backups wrap around, so their modification times serve as the sequence.
+func (s *Store) keepBackupsInOrder(n int) {
+	previous, err1 := os.Lstat(s.backupPath((n + s.backups - 1) % s.backups))
+	current, err2 := os.Lstat(s.backupPath(n))
+	if err1 == nil && err2 == nil && current.ModTime().Before(previous.ModTime()) {
+		// A failure matters only if cib.xml is damaged later, and an older backup is then loaded.
+		_ = os.Chtimes(s.backupPath(n), time.Time{}, previous.ModTime().Add(time.Millisecond))
+	}
+}
+
+func (s *Store) backupPath(n int) string { return filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", n)) }
+
 // removeTempFiles removes the temporary files of interrupted writes.
 func (s *Store) removeTempFiles() {
 	left, err := filepath.Glob(filepath.Join(s.dir, ".cib.xml.*"))
@@ -329,12 +343,13 @@ func (s *Store) save(v Marked) error {
 	removeSignature(s.path())
 	next := s.next // s.next advances only on success, so all retries overwrite the same backup
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
-		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
+		old := s.backupPath(s.next)
 		_ = os.Remove(old)
 		removeSignature(old)
 		// Keep the old file as a backup. If the hard link cannot be created, only that
 		// backup is lost.
 		if os.Link(s.path(), old) == nil {
+			s.keepBackupsInOrder(next)
 			next = (next + 1) % s.backups
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/beevik/etree"
 	"golang.org/x/sys/unix"
@@ -139,6 +140,26 @@ func TestMissingFileFallsBackToNewestBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	if root, notes := s.Load(); epoch(t, root) != 1 || len(notes) != 2 {
+		t.Errorf("epoch %d, %v", epoch(t, root), notes)
+	}
+}
+
+func TestNewestBackupIsFoundAfterTheClockWasSetBack(t *testing.T) {
+	s := open(t, t.TempDir())
+	for e := range uint64(5) {
+		if err := s.Save(doc(e)); err != nil {
+			t.Fatal(err)
+		}
+		if e == 1 { // The clock is an hour ahead until now.
+			if err := os.Chtimes(s.path(), time.Time{}, time.Now().Add(time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := os.Remove(s.path()); err != nil {
+		t.Fatal(err)
+	}
+	if root, notes := s.Load(); epoch(t, root) != 3 {
 		t.Errorf("epoch %d, %v", epoch(t, root), notes)
 	}
 }
