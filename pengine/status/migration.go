@@ -258,6 +258,8 @@ func (h *entry) handlePendingMigrateTo() {
 	target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
 	switch {
 	case target == nil:
+	case h.n.Unclean && h.r.Is(IsConnection) && h.isRecordedByQuorate():
+		// A connection's migrate_to does nothing on the target. A stop there would end the connection that has taken over.
 	case h.n.Unclean && h.isUnreadRemote(target):
 		h.r.FailedSource, h.r.FailedTarget = h.n, target
 		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{resource: h.r, target: target})
