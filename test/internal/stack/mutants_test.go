@@ -148,7 +148,11 @@ var mutants = map[string][]edit{
 		{"crmd/calls/fence.go", "!b.CutsOff(e.Device)", "$0 && !MUTANT"},
 	},
 
-	// The remaining mutants show that the checks of fencing levels and storage fencing can fail.
+	// The remaining mutants show that the checks of late answers, fencing levels and storage fencing can fail.
+	"late-answer-confirms-a-later-loss": {
+		{"crmd/internal/nodes/late.go", "func (r *Record) Heard() {", "$0\nif MUTANT { return }\n"},
+		{"crmd/internal/nodes/late.go", "explained := late.answered.At", "if MUTANT { r.Fence(late.Report, now); return true }\n$0"},
+	},
 	"second-power-strip-fails": {
 		{"crmd/fencing/op.go", "if l := o.levels[0]; l.currentStep().lenient", "$0 || MUTANT"},
 	},

@@ -24,7 +24,7 @@ var rediscoveringSeeds = map[string]uint64{
 	"cib-of-the-last-node-restarts":                  1549,
 	"controller-in-a-crash-loop":                     164,
 	"controller-restarts-while-the-device-hangs":     4483,
-	"empty-disks-boot-first":                         27,
+	"empty-disks-boot-first":                         419,
 	"failure-after-the-clock-was-set-back":           24,
 	"fenced-once-and-left-in-maintenance":            536,
 	"fencing-after-the-history-was-cleared":          1157,
