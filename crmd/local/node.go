@@ -150,6 +150,7 @@ func (l *Node) Configured() {
 	l.noteMigratableResources()
 	l.noteUnmanagedSettings()
 	l.restoreNodeEntries()
+	l.clearCutOffsForOlderDC()
 	l.dropUntrackedSoon()
 	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
 	if w := &l.watchdog; !w.timerSet {

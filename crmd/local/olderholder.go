@@ -55,3 +55,18 @@ func (l *Node) recordMachineForOlderHolder(from messaging.MemberID, m *wire.Invo
 		}, nil)
 	}
 }
+
+// clearCutOffsForOlderDC deletes the cut-off mark of each remote node that is connected and has been unfenced. A DC of an
+// older release leaves the mark in place, and the next cold start would then take the node's resources for old copies.
+// The write checks the node's state itself, so that it changes nothing if it is delayed.
+func (l *Node) clearCutOffsForOlderDC() {
+	for _, name := range l.Remotes() {
+		if !l.IsRemoteCutOff(name) || document.Get(l.NodeState(name), "in_ccm") != "true" {
+			continue
+		}
+		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(
+			"/cib[@have-quorum='1' and status/node_state[@id=%[1]s and @in_ccm='true']//nvpair[@name='#node-unfenced' and @value!='0']]"+
+				"/configuration/nodes/node[@id=%[1]s]/*/nvpair[@name='%[2]s']", xpath.Literal(name), view.RemoteCutOffAttr),
+		}, nil)
+	}
+}

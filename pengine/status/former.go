@@ -87,7 +87,9 @@ func (c *Cluster) keepFormerContainer(r *Resource) {
 		return
 	}
 	former, isInUse := c.machineInUse(r.ID)
-	if !isInUse || former == configured {
+	// An older release may have connected the new container without updating the node's records.
+	isAdopted := func(h *etree.Element) bool { return document.Get(h, "container") == configured && showsActive(h) }
+	if !isInUse || former == configured || slices.ContainsFunc(c.historiesOf(r.ID), isAdopted) {
 		return
 	}
 	c.warnf("%s becomes the guest node of %s once it has been emptied and disconnected; stop and start resource %s to do so",
