@@ -198,7 +198,7 @@ func (l *Node) isEnabled(m method) bool {
 func (l *Node) wantedPeerRecord(m method, n *peer.Node, stored string) string {
 	r := l.Record(n)
 	switch version := l.Speakers.NewestOf(n.Member); {
-	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n), isSet(stored) && l.unmanaged.unseen[n.UUID()]:
+	case l.hasLeftResourcesBehind(n), m == byWatchdog && l.retractsOnDeparture(n), isSet(stored) && l.wasUnseenInMaintenance(n):
 		return recordRetracted
 	case r.IsStopped() || r.IsFenced() && !r.AwaitsUnfencing:
 		// It is safe to set the self-fencing record of an absent node that runs nothing, because

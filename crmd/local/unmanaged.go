@@ -101,6 +101,12 @@ func (l *Node) noteUnseenNodes() {
 	}
 }
 
+// wasUnseenInMaintenance reports whether [Node.noteUnseenNodes] has recorded a node. The result is false until the CIB is
+// known to be current, because the nodes that this one is joining may have seen that node.
+func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
+	return l.unmanaged.unseen[n.UUID()] && !l.mayLackWrites()
+}
+
 // retractsOnDeparture reports whether this controller must retract the watchdog record of node n before it exits. That
 // is necessary if too few controllers remain. The nodes that have left would not learn that n has stopped
 // its stack, and disarmed its watchdog, while it ran an unmanaged resource.
