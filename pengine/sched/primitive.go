@@ -140,6 +140,8 @@ func (p primitive) createActions() {
 	}
 	r.unmark(stopUnexpected)
 	if multiple {
+		// The certificate of a migration requires a single copy, so the migration would be planned and refused forever.
+		migrate = migrate && !r.s.c.IsRunByQuorate()
 		switch r.MultipleActive {
 		case status.MultipleRestart:
 			needStop = true
