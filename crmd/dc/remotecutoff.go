@@ -19,7 +19,7 @@ import (
 // therefore keeps [view.RemoteCutOffAttr] set until the node no longer runs its old resources, even if its connection is
 // deleted meanwhile.
 
-// syncRemoteCutOff sets or deletes the cut-off mark of a remote node that is in use.
+// syncRemoteCutOff sets or deletes the cut-off mark of a remote node.
 func (s *nodeStates) syncRemoteCutOff(name string) {
 	state := s.NodeState(name)
 	isConnected, fencedAt := document.Get(state, "in_ccm") == "true", document.Get(state, "node_fenced")

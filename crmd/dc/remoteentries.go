@@ -28,13 +28,17 @@ func (s *nodeStates) syncRemoteEntries() {
 	s.recordUnusedRemotes()
 	for _, name := range s.Remotes() {
 		kind := document.Get(s.NodeState(name), status.KindAttr)
+		isInUse := status.IsMarkedInUse(s.Root, name)
+		if s.removing[name] != "" {
+			continue
+		}
+		if kind == "remote" || isInUse && kind != "container" {
+			s.syncRemoteCutOff(name) // This comes first, because the mark keeps a temporary entry from being deleted.
+		}
 		switch {
-		case s.removing[name] != "":
-		case status.IsMarkedInUse(s.Root, name):
+		case isInUse:
 			if kind == "container" || !s.DefinesRemote(name) && s.IsRemoteIdle(name) {
 				s.unmarkRemote(name)
-			} else {
-				s.syncRemoteCutOff(name)
 			}
 		case kind == "remote" && s.Options.Bool("stonith-enabled") && !s.IsRemoteIdle(name):
 			s.markRemote(name)
