@@ -101,6 +101,14 @@ func (l *Node) noteUnseenNodes() {
 	}
 }
 
+// ForgetUnseenNodes must be called before the CIB is replaced. If that CIB is in maintenance mode, it may merely be outdated,
+// so its replacement decides which nodes were unseen in maintenance mode.
+func (l *Node) ForgetUnseenNodes() {
+	if l.Options.Bool("maintenance-mode") {
+		clear(l.unmanaged.unseen)
+	}
+}
+
 // wasUnseenInMaintenance reports whether [Node.noteUnseenNodes] has recorded a node. The result is false until the CIB is
 // known to be current, because the nodes that this one is joining may have seen that node.
 func (l *Node) wasUnseenInMaintenance(n *peer.Node) bool {
