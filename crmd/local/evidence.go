@@ -116,7 +116,7 @@ func (l *Node) evidence(m method, uuid string) string {
 // checkSelfFencing returns an error unless there is evidence that node n resets itself by method m. The usual
 // evidence is the node's self-fencing record. The record is not trusted if the node_state element contradicts it,
 // because the record may come from an old backup. Nor is it trusted if the node has shut down cleanly and left
-// resources running.
+// resources running, or was unseen in maintenance mode. In both cases, the record may not have been retracted yet.
 func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	if m == byWatchdog && !n.Configured && n.ID != l.Cfg.Self {
 		// A node that was removed from the nodelist may still compute its quorum from the old nodelist, and so may
@@ -129,10 +129,11 @@ func (l *Node) checkSelfFencing(m method, n *peer.Node) error {
 	}
 	evidence := cmp.Or(l.storedRecord(m, n.UUID()), reported)
 	denied := evidence == recordRetracted || reported == recordRetracted ||
-		n.ID != l.Cfg.Self && l.hasLeftResourcesBehind(n)
+		n.ID != l.Cfg.Self && (l.hasLeftResourcesBehind(n) || l.unmanaged.unseen[n.UUID()])
 	switch {
 	case denied && m == byWatchdog:
-		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: start its stack, or confirm that it is down", n.Name)
+		return fmt.Errorf("%s has no watchdog that is armed, as far as the cluster knows: "+
+			"start its stack, or confirm that it is down", n.Name)
 	case denied:
 		return fmt.Errorf("%s does not watch the SBD disks: check SBD_DEVICE and the slot name on that node, and restart quorate.target; "+
 			"if it is absent, start its stack or confirm that it is down", n.Name)

@@ -64,9 +64,10 @@ func (l *Node) clearCutOffsForOlderDC() {
 		if !l.IsRemoteCutOff(name) || document.Get(l.NodeState(name), "in_ccm") != "true" {
 			continue
 		}
-		l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(
-			"/cib[@have-quorum='1' and status/node_state[@id=%[1]s and @in_ccm='true']//nvpair[@name='#node-unfenced' and @value!='0']]"+
-				"/configuration/nodes/node[@id=%[1]s]/*/nvpair[@name='%[2]s']", xpath.Literal(name), view.RemoteCutOffAttr),
+		l.ownWrite(cib.Request{
+			Op: cib.OpDelete, XPath: fmt.Sprintf(
+				"/cib[@have-quorum='1' and status/node_state[@id=%[1]s and @in_ccm='true']//nvpair[@name='#node-unfenced' and @value!='0']]"+
+					"/configuration/nodes/node[@id=%[1]s]/*/nvpair[@name='%[2]s']", xpath.Literal(name), view.RemoteCutOffAttr),
 		}, nil)
 	}
 }
