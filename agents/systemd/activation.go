@@ -21,7 +21,7 @@ type activation struct {
 	Exited         bool   `json:"exited"` // the service was seen active without a main process
 	HadDaemon      bool   `json:"had_daemon"`
 	StopRequested  bool   `json:"stop_requested"` // the cluster has begun a stop, which has not succeeded
-	StatusWorks    bool   `json:"status_works"`     // the service's init script has reported that the service runs
+	StatusWorks    bool   `json:"status_works"`   // the service's init script has reported that the service runs
 }
 
 // needsStopCommand reports whether only a stop command can undo the start. In contrast, a service with a daemon has

@@ -125,11 +125,11 @@ const maxFollowUps = 3
 // scheduleFollowUp requests another scheduler run if the finished transition may have made further actions possible.
 // This applies after three kinds of action.
 //
-// The first is the start of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
+// The first is the start or migration of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
 // runs to gather such instances on the node that a colocated resource prefers. Without the extra run, the remaining
 // moves would restart that resource later, after an unrelated event.
 //
-// The second is an action that the scheduler has marked, such as the fencing of a node in maintenance. The third is
+// The second is an action that the scheduler has marked, such as a stop that a postponed change waits for. The third is
 // the stop of a remote connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
 	unsettled := false
@@ -146,7 +146,7 @@ func (t *transitions) scheduleFollowUp(r *run) {
 }
 
 func needsFollowUp(a *graph.Action) bool {
-	return a.Operation == "start" && a.Attr("CRM_meta_globally_unique") == "true" ||
+	return (a.Operation == "start" || a.Operation == "migrate_from") && a.Attr("CRM_meta_globally_unique") == "true" ||
 		a.Attr("CRM_meta_replan") == "true" ||
 		a.Operation == "stop" && a.OfConnection()
 }

@@ -174,7 +174,7 @@ func (s *scheduler) fenceAndShutDown() {
 	if managed {
 		s.unfenceAfterDeviceChange()
 	}
-	awaited := s.holdMigrationTargets(managed)
+	s.holdMigrationTargets(managed)
 	for _, n := range s.nodes {
 		if n.IsGuest() {
 			if n.RemoteReset && managed && s.c.CanFence(n) {
@@ -187,12 +187,6 @@ func (s *scheduler) fenceAndShutDown() {
 		case managed && n.Unclean && s.c.CanFence(n):
 			down = s.fenceOp(n, "", false, "node is unclean", false)
 			s.orderVsFencing(down)
-			if n.Maintenance && len(n.Running) > 0 && s.c.IsRunByQuorate() {
-				down.meta.set("replan", "true") // fencing ends the maintenance of the node's resources
-			}
-			if awaited[n] {
-				down.meta.set("replan", "true") // the next plan can then shut down the migration's target
-			}
 			if n != s.c.DC {
 				if !s.c.Options.ConcurrentFencing && len(fencing) > 0 {
 					order(fencing[len(fencing)-1], down, relOrdered)
@@ -229,22 +223,20 @@ func (s *scheduler) fenceAndShutDown() {
 }
 
 // holdMigrationTargets postpones the shutdown of a migration's target node if this plan fences the
-// migration's source. It returns the source nodes.
+// migration's source.
 //
 // A migrating resource can still arrive on the target node until the source node has been fenced. If the target left
 // the cluster before then, it would have to be fenced too, which watchdog fencing cannot do once the node has shut
 // down.
-func (s *scheduler) holdMigrationTargets(managed bool) map[*node]bool {
-	sources := map[*node]bool{}
+func (s *scheduler) holdMigrationTargets(managed bool) {
 	for _, n := range s.nodes {
 		for _, target := range n.MigratingTo {
 			leaving := !target.Remote && target.Online && target.Shutdown && !target.Unclean
 			if leaving && managed && n.Unclean && !n.IsGuest() && s.c.CanFence(n) && s.c.IsRunByQuorate() {
-				target.MigrationPending, sources[n] = true, true
+				target.MigrationPending = true
 			}
 		}
 	}
-	return sources
 }
 
 func anyManaged(list []*rsc) bool {

@@ -12,9 +12,14 @@ import (
 // its default.
 var (
 	extraClusterOptions = []Arg{
-		{"start-failure-is-fatal", "false"}, {"concurrent-fencing", "false"}, {"priority-fencing-delay", "5s"},
-		{"transition-delay", "2s"}, {"migration-limit", "1"}, {"placement-strategy", "balanced"},
-		{"node-pending-timeout", "60s"}, {"cluster-recheck-interval", "20s"},
+		{"start-failure-is-fatal", "false"},
+		{"concurrent-fencing", "false"},
+		{"priority-fencing-delay", "5s"},
+		{"transition-delay", "2s"},
+		{"migration-limit", "1"},
+		{"placement-strategy", "balanced"},
+		{"node-pending-timeout", "60s"},
+		{"cluster-recheck-interval", "20s"},
 	}
 	extraPrimitiveOptions = []Arg{{"allow-migrate", "true"}, {"multiple-active", "stop_unexpected"}}
 	extraCloneOptions     = []Arg{{"interleave", "true"}, {"ordered", "true"}}

@@ -31,7 +31,7 @@ func runWithRemoteCommands(t *testing.T, text string) *world {
 	return w
 }
 
-// remoteCommand carries out "do=move-connection", which bans the connection of "far" from its present holder.
+// remoteCommand runs "do=move-connection", which bans the connection of "far" from its present holder.
 func (w *world) remoteCommand(l Line) {
 	if l.text("do", "") != "move-connection" {
 		return

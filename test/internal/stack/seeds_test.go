@@ -24,7 +24,8 @@ var (
 	firstSeed = flag.Uint64("first", 1, "the first seed")
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
-	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; fencing:SEED, routine:SEED, late:SEED and options:SEED name other generators")
+	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; "+
+		"fencing:SEED, routine:SEED, late:SEED and options:SEED name other generators")
 )
 
 // A family is a generator of scenarios, with its default numbers of seeds without and with -short.
