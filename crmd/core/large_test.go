@@ -32,8 +32,12 @@ func TestLargeClusterRecoversFourNodesInOneTransition(t *testing.T) {
 		lost += len(n.lrm.active)
 		c.crash(n.i)
 	}
-	took := c.waitFor("recovery", 10*time.Minute, func() bool { return c.check.starts >= *simResources+lost && c.isIdle() })
+	took := c.waitFor("recovery", 10*time.Minute, func() bool { return c.check.starts >= *simResources+lost })
 	transitions := c.dc().core.dc.Transition() - before
+	c.waitFor("the end of the recovery", 10*time.Minute, c.isIdle)
+	if total := c.dc().core.dc.Transition() - before; total != 2 {
+		c.fatalf("%d transitions, want one for the recovery and one that follows the fencing", total)
+	}
 	t.Logf("%d of %d resources were back after %v; transitions: %d", lost, *simResources, took, transitions)
 	if lost < *simResources/5 || transitions != 1 || len(c.fenced) != 4 || c.check.starts != *simResources+lost {
 		c.fatalf("%d transitions, %d starts, fenced %v", transitions, c.check.starts, c.fenced)

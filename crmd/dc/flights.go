@@ -112,10 +112,10 @@ func (t *transitions) noteCompletion(f *runningAction, failed bool) {
 	switch {
 	case f.action.Kind == graph.RscOp:
 		t.noteProgress(f.action.OnNode)
-	case f.action.Operation == "stonith" && !failed && f.action.Attr("CRM_meta_stonith_action") != "on":
-		// Fencing erases the node's history, which may have blocked other actions in the plan. Examples are shutdown
-		// locks, unmanaged resources and fatal errors.
-		t.schedule("fencing has erased the history of " + f.action.OnNode)
+	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
+		// Fencing erases the node's history, including its shutdown locks, so the locked resources can now start
+		// elsewhere.
+		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
 }
 

@@ -123,7 +123,7 @@ func (t *transitions) recheck() {
 const maxFollowUps = 3
 
 // scheduleFollowUp requests another scheduler run if the finished transition may have made further actions possible.
-// This applies after three kinds of action.
+// This applies after a fencing, and after three other kinds of action.
 //
 // The first is the start or migration of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
 // runs to gather such instances on the node that a colocated resource prefers. Without the extra run, the remaining
@@ -132,11 +132,18 @@ const maxFollowUps = 3
 // The second is an action that the scheduler has marked, such as a stop that a postponed change waits for. The third is
 // the stop of a remote connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
-	unsettled := false
+	unsettled, hasFenced := false, false
 	for id, a := range r.actions { // any order: one match is enough
-		unsettled = unsettled || needsFollowUp(a) && r.ledger.State(id) == replan.Done
+		if r.ledger.State(id) == replan.Done {
+			unsettled = unsettled || needsFollowUp(a)
+			hasFenced = hasFenced || a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on"
+		}
 	}
 	switch {
+	case hasFenced:
+		// A fencing erases the node's history, which may have blocked other actions, for example through an unmanaged
+		// resource or a fatal error. This needs no limit, because a fenced node is not fenced again without a new cause.
+		t.schedule("a fencing may have made further actions possible")
 	case !unsettled:
 		t.followUps = 0
 	case t.followUps < maxFollowUps && t.deferred == 0:
