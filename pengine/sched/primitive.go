@@ -142,14 +142,9 @@ func (p primitive) createActions() {
 	if multiple {
 		// The certificate of a migration requires a single copy, so the migration would be planned and refused forever.
 		migrate = migrate && !r.s.c.IsRunByQuorate()
-		switch r.MultipleActive {
-		case status.MultipleRestart:
-			needStop = true
-		case status.MultipleUnexpected:
-			needStop = true
-			if r.mayKeepExpectedCopy() {
-				r.mark(stopUnexpected)
-			}
+		needStop = needStop || r.MultipleActive == status.MultipleRestart || r.MultipleActive == status.MultipleUnexpected
+		if r.MultipleActive == status.MultipleUnexpected && r.mayKeepExpectedCopy() {
+			r.mark(stopUnexpected)
 		}
 	}
 	// Ignore a start that is pending on a lost node if the resource is already active on its
