@@ -45,6 +45,7 @@ func (t *transitions) maybeRunScheduler() {
 		t.deferred = 0
 		t.schedule("the backoff of a repeated failure has ended")
 	}
+	t.scheduleAfterFencing()
 	if !t.pending {
 		if t.run == nil && t.computing == 0 && t.State == fsa.TransitionEngine {
 			t.Input(fsa.InTESuccess, "nothing is left to do")
@@ -58,6 +59,7 @@ func (t *transitions) maybeRunScheduler() {
 		return
 	}
 	t.states.syncRemoteEntries()
+	t.writer.noteErasuresPlanned()
 	t.Input(fsa.InPECalc, t.why)
 	t.computing, t.pending, t.stale, t.deferred = t.NextToken(), false, false, 0
 	if !t.settled {
@@ -186,8 +188,12 @@ func (t *transitions) onComputed(ev step.Computed) {
 // setHoldTimer sets the timer for the time at which a delayed scheduler run may begin.
 func (t *transitions) setHoldTimer() {
 	if !t.pending {
-		if t.deferred > 0 {
-			t.Emit(step.SetTimer{Name: timerHold, At: t.deferred})
+		at := t.deferred
+		if erased := t.writer.unplannedErasure(); erased.Set && (at == 0 || erased.At+fencingFollowUpDelay < at) {
+			at = erased.At + fencingFollowUpDelay
+		}
+		if at > t.Now.Mono {
+			t.Emit(step.SetTimer{Name: timerHold, At: at})
 		}
 		return
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -166,6 +167,9 @@ func (w *writer) deleteStatus(uuid, xpath string, then func(error)) {
 
 // eraseHistory deletes the history of a node that was fenced.
 func (w *writer) eraseHistory(uuid string, then func(error)) {
+	if !w.unplanned.Set {
+		w.unplanned = nodes.MarkAt(w.Now.Mono)
+	}
 	w.erasing[uuid]++
 	w.deleteStatus(uuid, view.StatePath(uuid, "lrm"), func(err error) {
 		w.whenSeen(w.required, func() { w.erasing[uuid]-- })
@@ -177,3 +181,9 @@ func (w *writer) eraseHistory(uuid string, then func(error)) {
 		}
 	})
 }
+
+// unplannedErasure returns the time of the first call of [writer.eraseHistory] that no scheduler run has seen.
+func (w *writer) unplannedErasure() nodes.Mark { return w.unplanned }
+
+// noteErasuresPlanned must be called when a scheduler run begins. A run waits for the DC's writes, so it sees all erasures.
+func (w *writer) noteErasuresPlanned() { w.unplanned = nodes.Mark{} }

@@ -184,6 +184,7 @@ func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	}
 	if !r.leaves {
 		t.scheduleFollowUp(r)
+		t.scheduleAfterFencing()
 	}
 	if r.leaves && (!t.pending || slices.ContainsFunc(t.Peers.All(), t.cannotAct)) {
 		t.releaseSelf()

@@ -118,12 +118,25 @@ func (t *transitions) recheck() {
 	}
 }
 
+// fencingFollowUpDelay is how long the plan after a fencing waits for the running transition to end. A plan after each
+// fencing would slow down the recovery from the loss of several nodes.
+const fencingFollowUpDelay = 10 * time.Second
+
+// scheduleAfterFencing requests a scheduler run if a fencing has erased a history since the last run began. That history
+// may have blocked other actions, for example through an unmanaged resource or a fatal error.
+func (t *transitions) scheduleAfterFencing() {
+	erased := t.writer.unplannedErasure()
+	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+fencingFollowUpDelay) {
+		t.schedule("a fencing may have made further actions possible")
+	}
+}
+
 // maxFollowUps limits the number of consecutive scheduler runs that
 // [transitions.scheduleFollowUp] requests, in case a placement never settles.
 const maxFollowUps = 3
 
 // scheduleFollowUp requests another scheduler run if the finished transition may have made further actions possible.
-// This applies after a fencing, and after three other kinds of action.
+// This applies after three kinds of action.
 //
 // The first is the start or migration of an instance of a globally unique clone. As in Pacemaker, the scheduler may need several
 // runs to gather such instances on the node that a colocated resource prefers. Without the extra run, the remaining
@@ -132,18 +145,11 @@ const maxFollowUps = 3
 // The second is an action that the scheduler has marked, such as a stop that a postponed change waits for. The third is
 // the stop of a remote connection, which may have to start again with a new address.
 func (t *transitions) scheduleFollowUp(r *run) {
-	unsettled, hasFenced := false, false
+	unsettled := false
 	for id, a := range r.actions { // any order: one match is enough
-		if r.ledger.State(id) == replan.Done {
-			unsettled = unsettled || needsFollowUp(a)
-			hasFenced = hasFenced || a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on"
-		}
+		unsettled = unsettled || needsFollowUp(a) && r.ledger.State(id) == replan.Done
 	}
 	switch {
-	case hasFenced:
-		// A fencing erases the node's history, which may have blocked other actions, for example through an unmanaged
-		// resource or a fatal error. This needs no limit, because a fenced node is not fenced again without a new cause.
-		t.schedule("a fencing may have made further actions possible")
 	case !unsettled:
 		t.followUps = 0
 	case t.followUps < maxFollowUps && t.deferred == 0:

@@ -9,6 +9,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
@@ -105,6 +106,8 @@ type transitionWriter interface {
 	hasRefusals() bool
 	isDeleting(uuid string) bool
 	isErasing(uuid string) bool
+	noteErasuresPlanned()
+	unplannedErasure() nodes.Mark
 	requireVersion(v cib.Version)
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 	waitDeadline() time.Duration

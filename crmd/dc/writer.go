@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
 )
@@ -23,6 +24,7 @@ type writer struct {
 	callbacks     []versionCallback
 	deleting      map[string]int // deletions in progress, by node UUID
 	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID
+	unplanned     nodes.Mark     // see [writer.unplannedErasure]
 	backoff       backoff
 	onEraseFailed func(why string) // called when a fenced node's history could not be erased
 }

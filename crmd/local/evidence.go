@@ -171,6 +171,13 @@ func (l *Node) hasDetached(n *peer.Node) bool {
 	return r.Is(nodes.Detached) || r.Is(nodes.Unknown, nodes.Pending) && document.Get(l.NodeState(n.UUID()), "expected") == "down"
 }
 
+// wasFenced reports whether a node was fenced and has not joined since. It consults the CIB if the node's controller
+// left before the local controller started.
+func (l *Node) wasFenced(p *peer.Node) bool {
+	r := l.Record(p)
+	return r.WasFenced() || !l.Nodes.Get(l.uuid).SawLeave(r) && l.ShowsFenced(p)
+}
+
 // hasLeftResourcesBehind reports whether a node has left cleanly although resources may still be active on it. Such a
 // node no longer fences itself.
 func (l *Node) hasLeftResourcesBehind(n *peer.Node) bool {

@@ -136,10 +136,3 @@ func (l *Node) mayJoinDeviceRival(n messaging.Node, isInformed func(*peer.Node) 
 	}
 	return l.wasFenced(p) || !l.hasDetached(p) && !l.Record(p).Is(nodes.Stopped)
 }
-
-// wasFenced reports whether a node was fenced and has not joined since. It consults the CIB if the node's controller
-// left before the local controller started.
-func (l *Node) wasFenced(p *peer.Node) bool {
-	r := l.Record(p)
-	return r.WasFenced() || !l.Nodes.Get(l.uuid).SawLeave(r) && l.ShowsFenced(p)
-}
