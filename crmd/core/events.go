@@ -132,9 +132,6 @@ func (c *Core) dispatchToDC(ev step.Event) {
 func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
 	former, first, wasDown := v.Root, v.Root == nil, v.Stale
-	if !first {
-		c.node.ForgetUnseenNodes()
-	}
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.NoteArrivals()
 	v.ReadOptions()

@@ -89,7 +89,8 @@ func (l *Node) warnOfUnguardedResources() {
 // self-fencing records prove nothing. Such a node may have left a service running and retracted its records without this
 // node's knowledge. It may also lack a stack or quorum, so that nothing guards a service that was started there by hand.
 //
-// A fencing that began before the maintenance may still complete.
+// A fencing that began before the maintenance may still complete. A node stays recorded if a merge ends the maintenance,
+// because the other CIB may have ended it during this cold start.
 func (l *Node) noteUnseenNodes() {
 	for _, n := range l.Peers.All() {
 		switch id := n.UUID(); {
@@ -98,14 +99,6 @@ func (l *Node) noteUnseenNodes() {
 		case l.Options.Bool("maintenance-mode") && !l.Fences.TakesDown(n.Name):
 			l.unmanaged.unseen[id] = true
 		}
-	}
-}
-
-// ForgetUnseenNodes must be called before the CIB is replaced. If that CIB is in maintenance mode, it may merely be outdated,
-// so its replacement decides which nodes were unseen in maintenance mode.
-func (l *Node) ForgetUnseenNodes() {
-	if l.Options.Bool("maintenance-mode") {
-		clear(l.unmanaged.unseen)
 	}
 }
 
