@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// These settings must not affect any guarantee, so the checkers ignore them. Each is listed with a value other than
-// its default.
+// The checkers ignore these settings. Each is listed with a value other than its default.
 var (
 	extraClusterOptions = []Arg{
 		{"start-failure-is-fatal", "false"},
