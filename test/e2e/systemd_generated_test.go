@@ -4,9 +4,11 @@
 package e2e
 
 import (
+	"errors"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/quorate/quorate/test/e2e/lab"
 )
 
 // debianScript returns an init script that passes its actions on to systemd, as Debian's scripts do.
@@ -33,11 +35,12 @@ esac
 	c.startGroupOnNode1("systemd:careless", "systemd:eager", "systemd:db", "lsb:queue")
 	for _, name := range []string{"queue", "db"} {
 		c.run(node, "sh", "-c", "kill -9 $(cat /run/"+name+".pid)")
-		for deadline := time.Now().Add(formTimeout); starts(name) < 2; time.Sleep(200 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%s was not restarted after its daemon died", name)
+		lab.Until(t, formTimeout, name+" is restarted after its daemon has died", func() error {
+			if starts(name) < 2 {
+				return errors.New("it was started only once")
 			}
-		}
+			return nil
+		})
 		c.awaitResourceOn("r3", node)
 		c.awaitIdle()
 	}
