@@ -78,8 +78,8 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	if r == nil || r.ledger.State(id) >= replan.Done {
 		return
 	}
-	if f := r.flights[id]; f != nil {
-		t.noteCompletion(f, failed)
+	if f := r.flights[id]; f != nil && f.action.Kind == graph.RscOp {
+		t.noteProgress(f.action.OnNode)
 	}
 	delete(r.flights, id)
 	if r.ledger.Ended(id, failed && !canFail) {
@@ -104,18 +104,6 @@ func (t *transitions) confirmByKey(key graph.Key, err error) {
 			delete(ended.flights, id)
 			ended.ledger.Ended(id, err != nil)
 		}
-	}
-}
-
-// noteCompletion notes the end of an action that was in flight.
-func (t *transitions) noteCompletion(f *runningAction, failed bool) {
-	switch {
-	case f.action.Kind == graph.RscOp:
-		t.noteProgress(f.action.OnNode)
-	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
-		// Fencing erases the node's history, including its shutdown locks, so the locked resources can now start
-		// elsewhere.
-		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
 }
 

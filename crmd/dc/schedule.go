@@ -123,7 +123,7 @@ func (t *transitions) recheck() {
 const fencingFollowUpDelay = 10 * time.Second
 
 // scheduleAfterFencing requests a scheduler run if a fencing has erased a history since the last run began. That history
-// may have blocked other actions, for example through an unmanaged resource or a fatal error.
+// may have blocked other actions, for example through a shutdown lock, an unmanaged resource or a fatal error.
 func (t *transitions) scheduleAfterFencing() {
 	erased := t.writer.unplannedErasure()
 	if erased.Set && (t.run == nil || t.Now.Mono >= erased.At+fencingFollowUpDelay) {
