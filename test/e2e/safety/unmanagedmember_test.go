@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// The last member of a group is unmanaged, and the group's node loses power. That member blocks the recovery only until
+// the node has been fenced, so the managed member must then start elsewhere.
+func TestManagedMemberOfAGroupIsRecoveredAfterFencing(t *testing.T) {
+	eachCase(t, map[string]bool{"control": false, "unmanaged member": true}, func(c *cluster, isUnmanaged bool) {
+		c.write("ocf/test/database", 0o755, strings.ReplaceAll(markedDatabaseAgent, "@DIR@", c.path("app")))
+		c.write("app/actions.log", 0o644, "")
+		c.loadConfig(1, "primitive app ocf:test:database\ngroup g svc app\nlocation next g 50: node1")
+		c.awaitOutput(1, "crm_resource --locate -r app", "node3")
+		if isUnmanaged {
+			c.run(1, "crm resource unmanage app")
+		}
+		c.awaitIdle(1)
+		c.powerOff(3)
+		lab.Until(c.t, limit, "the service is recovered", c.runsOn(1))
+	})
+}
