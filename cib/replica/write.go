@@ -173,7 +173,7 @@ func searchesAllSections(req *sentRequest) bool {
 
 // effectOfRepetition classifies a write that changed nothing but must still wait for the disks. It
 // assumes that the write repeats a configuration change. The exceptions are dry runs, cib_sync requests
-// and writes that clearly affect only the status section.
+// and writes that are meant for the status section.
 func effectOfRepetition(req *sentRequest) effect {
 	if req.DryRun || req.Op == cib.OpSync || addressesStatus(req) {
 		return needsStorage
