@@ -115,6 +115,16 @@ func (c Config) ChangesVotesOf(old Config) bool {
 	return false
 }
 
+// addsNodesTo reports whether this configuration lists a node that the old nodelist lacks.
+func (c Config) addsNodesTo(old Config) bool {
+	for id := range c.NodeVotes {
+		if _, listed := old.NodeVotes[id]; !listed && len(old.NodeVotes) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (c *Config) validate() error {
 	if c.Self == 0 || c.Votes > MaxVotes || c.ExpectedVotes > MaxVotes || c.Device.Votes > MaxVotes || c.Tracked > maxSum {
 		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): "+

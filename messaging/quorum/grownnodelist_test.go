@@ -95,3 +95,34 @@ func (g growth) quorateSides(t *testing.T) []nodeIDs {
 	}
 	return b.quorateSides(slices.DeleteFunc(sides[:], func(side nodeIDs) bool { return len(side) == 0 })...)
 }
+
+// A reload adds nodes to a cluster of five, and may remove node 5. The network splits during the reload, so that only
+// the first members apply it. The added nodes start on their side. At most one side may have quorum.
+func TestInterruptedReloadThatAddsNodesNeverLeavesTwoQuorums(t *testing.T) {
+	members := nodeIDs{1, 2, 3, 4, 5}
+	for _, listed := range []nodeIDs{{1, 2, 3, 4, 5, 6}, {1, 2, 3, 4, 5, 6, 7}, {1, 2, 3, 4, 6}, {1, 2, 3, 4, 6, 7}} {
+		config := func(self messaging.NodeID) Config {
+			cfg := Config{Self: self, Votes: 1, ExpectedVotes: uint32(len(listed)), NodeVotes: map[messaging.NodeID]uint32{}}
+			for _, id := range listed {
+				cfg.NodeVotes[id] = 1
+			}
+			return cfg
+		}
+		for reloaded := 1; reloaded < len(members); reloaded++ {
+			b := newTestCluster()
+			for _, id := range members {
+				b.start(t, configWithNodes(id, 5), id)
+			}
+			b.installView(members)
+			side := slices.Clone(members[:reloaded])
+			b.each(side, func(c *Core) []Action { return c.Reconfigure(config(c.cfg.Self)) })
+			for _, id := range listed[slices.Index(listed, 6):] {
+				b.start(t, config(id), id)
+				side = append(side, id)
+			}
+			if sides := b.quorateSides(side, members[reloaded:]); len(sides) > 1 {
+				t.Errorf("with the new nodelist %v, both of %v have quorum", listed, sides)
+			}
+		}
+	}
+}

@@ -150,8 +150,10 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 // A node that misses the reload keeps counting with the old votes, which could lead to two quorate partitions. To
 // prevent that, the method saves the old votes in a [Rule]. Until all members have confirmed the change, a new ring
 // needs quorum under both the old and the new votes. So does the current ring, if it had no quorum before the reload.
+//
+// Added nodes need the same care. Otherwise they could form a quorum with a minority that alone has applied the reload.
 func (c *Core) applyNodeVotes(cfg Config) {
-	if c.usesRules() && len(c.rule.Voters) == 0 && cfg.ChangesVotesOf(c.cfg) {
+	if c.usesRules() && len(c.rule.Voters) == 0 && (cfg.ChangesVotesOf(c.cfg) || c.quorate && cfg.addsNodesTo(c.cfg)) {
 		c.rule.Voters = c.withMemberVotes(c.cfg.NodeVotes)
 		if !c.rule.exists() {
 			c.rule.Expected = c.nodes[c.cfg.Self].info.Expected

@@ -64,7 +64,7 @@ func (c *Core) canShrink() bool { return c.cfg.LastManStanding || c.cfg.AllowDow
 
 // needsRule reports whether the cluster needs a [Rule] from the start, because auto_tie_breaker, last_man_standing or
 // allow_downscale is enabled. Other clusters create their first rule only when an administrator lowers the expected
-// votes, a reload changes a node's votes, or a node starts with a longer nodelist.
+// votes, a reload adds a node or changes a node's votes, or a node starts with a longer nodelist.
 func (c *Core) needsRule() bool { return c.cfg.AutoTieBreaker || c.canShrink() }
 
 // isAccepted reports whether this partition has enough votes under the current quorum [Rule]. If a new rule has been
