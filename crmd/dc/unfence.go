@@ -30,7 +30,7 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 		return rival + " is absent and may have fenced " + a.OnNode + "; if it is off, run stonith_admin --confirm " + rival, true
 	case !f.MayUnfence():
 		return "this partition has no quorum", false
-	case n != nil && f.joins.phase(n.Member) != join.Confirmed:
+	case n != nil && f.joins.phase(n.Member) != join.Confirmed, f.DefinesRemote(a.OnNode) && !f.isConnected(a.OnNode):
 		return whyUnjoined, false
 	case f.coordinator.TakesDown(a.OnNode), n != nil && f.Record(n).Is(nodes.Unconfirmed, nodes.CutOff):
 		return "the node is being fenced", false

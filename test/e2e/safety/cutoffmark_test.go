@@ -155,3 +155,19 @@ func TestRemoteNodeStaysCutOffAfterMergeAndRefresh(t *testing.T) {
 	t.Log(c.try(1, "crm_resource --refresh"))
 	c.checkNode4IsNotUnfencedUnderOldCopy()
 }
+
+// Node4 is cut off and hangs, and the cluster is restarted. A write makes the DC plan again while the connection is still
+// starting. Nothing is known of node4's resources yet, so it must not regain the disks.
+func TestRemoteNodeStaysCutOffWhileItsConnectionStarts(t *testing.T) {
+	c := remoteFabricCluster(t, false)
+	c.cutOffNode4()
+	c.stop(3, 2, 1)
+	for _, pid := range bare.Processes(c.path("node4"), "") {
+		c.check(syscall.Kill(pid, syscall.SIGSTOP))
+		defer func() { _ = syscall.Kill(pid, syscall.SIGCONT) }() // The process may have been killed by then.
+	}
+	c.start(1, 2, 3)
+	c.awaitOutput(1, "cibadmin -Q -o status", `operation_key="node4_start_0"`)
+	c.loadConfig(1, "location far svc 1000: node4")
+	c.checkNode4IsNotUnfencedUnderOldCopy()
+}
