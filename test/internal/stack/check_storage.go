@@ -23,8 +23,8 @@ type storageStatus struct {
 	unfencedAt time.Duration // when a device last unfenced the machine, or 0
 	stoppedAt  time.Duration // when a healthy service was last stopped here, or 0
 	// disturbedAt is the time of the latest event that can justify restarting the machine's services. These events
-	// are a run of a storage fence agent against the machine, a start of its cluster daemons, and a loss of quorum
-	// that forces the services to stop.
+	// are a run of a storage fence agent against the machine, a start of its cluster daemons or of the whole
+	// cluster, and a loss of quorum that forces the services to stop.
 	disturbedAt time.Duration
 	// The stopped map holds the healthy services that were stopped on this machine and have not run anywhere since.
 	// Each value is the time at which the service had started.
@@ -121,13 +121,19 @@ func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	}
 }
 
-// noteMinority records that the members of a new ring must stop their services if the ring has no quorum.
+// noteMinority records that the members of a new ring, and their remote nodes, must stop their services if the ring has
+// no quorum.
 func (w *world) noteMinority(r *ring) {
 	if w.cfg.twoNode() || w.isMajority(len(r.members)) || w.cfg.line.text("no-quorum-policy", "") == "freeze" {
 		return
 	}
 	for _, b := range r.members {
 		b.m.storage.disturbedAt = w.now
+		for _, far := range w.remotes {
+			if far.remote.holder == b.m {
+				far.storage.disturbedAt = w.now
+			}
+		}
 	}
 }
 

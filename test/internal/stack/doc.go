@@ -18,8 +18,8 @@
 // independently. The simulation also uses models for the daemons' I/O code, the service manager,
 // clocks, disks, resource agents, the link to remote nodes, watchdogs and fence devices.
 //
-// The simulation does not cover the Totem protocol itself, quorum devices, SBD, storage fencing of
-// remote nodes, bundles, utilization, access control or torn writes. A node that imitates an older
+// The simulation does not cover the Totem protocol itself, quorum devices, SBD, bundles,
+// utilization, access control or torn writes. A node that imitates an older
 // release runs the current code. It only announces an older protocol version, and has neither a
 // watchdog nor a boot ID.
 //
@@ -27,7 +27,8 @@
 //
 // [Generate] creates a random [Scenario] from a seed, [Run] runs the scenario, and [Shrink] reduces a
 // scenario that fails. [GenerateFencing] creates scenarios with fencing levels and storage fencing,
-// [GenerateLateAnswers] creates some whose fence devices answer long after they have acted, and
+// [GenerateLateAnswers] creates some whose fence devices answer long after they have acted,
+// [GenerateRemoteStorage] creates some with storage fencing of a remote node, and
 // [GenerateRoutine] creates long series of everyday commands. A scenario is written as text:
 //
 //	cluster nodes=3 token=3s
@@ -132,6 +133,7 @@
 //	go test ./test/internal/stack -run Replay -replay fencing:1234   # a seed of GenerateFencing
 //	go test ./test/internal/stack -run Replay -replay routine:1234   # a seed of GenerateRoutine
 //	go test ./test/internal/stack -run Replay -replay late:1234      # a seed of GenerateLateAnswers
+//	go test ./test/internal/stack -run Replay -replay remote:1234    # a seed of GenerateRemoteStorage
 //	QUORATE_SIM_MUTANTS=1 go test ./test/internal/stack -run Mutants -timeout 0
 //
 // When many seeds are run, the test groups the failures by signature and prints a shrunk scenario for

@@ -67,7 +67,12 @@ func (g *generator) drawDevices() {
 	if g.nodes == 2 {
 		layouts = oneOf(g, powerLayouts, reservationLayouts, fallbackLayouts)
 	}
-	for i, level := range strings.Fields(oneOf(g, layouts...)) {
+	g.addDevices(oneOf(g, layouts...))
+}
+
+// addDevices adds the devices of a layout, with random settings.
+func (g *generator) addDevices(layout string) {
+	for i, level := range strings.Fields(layout) {
 		for kind := range strings.SplitSeq(level, ",") {
 			l := Line{Verb: "device"}.withArg("kind", kind).withArg("level", i+1).
 				withArg("time", g.maybeOneOf(35, "2s", "2s", "8s")).withArg("delay", g.maybeOneOf(20, "5s", "30s"))

@@ -204,14 +204,14 @@ func (s *session) poll() {
 }
 
 // isEndlessReconnect reports whether an operation tries to reach a remote node that will
-// never return. With reconnect_interval set, such attempts repeat forever by design. The
+// never return, or that is refused until someone reboots it. With reconnect_interval set, such attempts repeat forever by design. The
 // simulation therefore does not wait for them to end.
 func (w *world) isEndlessReconnect(op lrmd.Op) bool {
 	if !w.script.done() || w.now <= w.faultsUntil {
 		return false
 	}
 	return slices.ContainsFunc(w.cfg.remotes, func(l Line) bool {
-		name := l.text("name", "far")
-		return name == op.Resource && l.has("reconnect") && !w.machine(name).on
+		far := w.machine(l.text("name", "far"))
+		return far.name == op.Resource && l.has("reconnect") && (!far.on || !far.hasDisks() && far.mayHaveServices())
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,7 +26,7 @@ var (
 	toShrink  = flag.Int("shrink", 1, "how many failures of each signature to shrink")
 	only      = flag.String("only", "", "run only scenarios that match this `regexp`; a dot matches newlines too")
 	replay    = flag.String("replay", "", "a `seed or file` whose scenario TestReplay runs with a trace; "+
-		"fencing:SEED, routine:SEED, late:SEED and options:SEED name other generators")
+		"fencing:SEED, routine:SEED, late:SEED, options:SEED and remote:SEED name other generators")
 )
 
 // A family is a generator of scenarios, with its default numbers of seeds without and with -short.
@@ -43,7 +44,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: Generate, quick: 450, short: 20}.test(t)
 }
 
-// The next four names match "-run Random" on purpose, so that a long run covers all families of scenarios.
+// The next five names match "-run Random" on purpose, so that a long run covers all families of scenarios.
 func TestRandomFencingScenariosKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateFencing, quick: 35, short: 4}.test(t)
 }
@@ -58,6 +59,10 @@ func TestRandomLateAnswersKeepTheGuarantees(t *testing.T) {
 
 func TestRandomOptionsKeepTheGuarantees(t *testing.T) {
 	family{generate: GenerateOptions, quick: 60, short: 4}.test(t)
+}
+
+func TestRandomRemoteStorageKeepsTheGuarantees(t *testing.T) {
+	family{generate: GenerateRemoteStorage, quick: 30, short: 4}.test(t)
 }
 
 func (fam family) test(t *testing.T) {
@@ -157,18 +162,14 @@ func TestReplay(t *testing.T) {
 	if *replay == "" {
 		t.Skip("-replay is not set")
 	}
+	generators := map[string]func(uint64) Scenario{
+		"": Generate, "fencing:": GenerateFencing, "routine:": GenerateRoutine, "late:": GenerateLateAnswers,
+		"options:": GenerateOptions, "remote:": GenerateRemoteStorage,
+	}
 	var s Scenario
-	var seed uint64
-	if _, err := fmt.Sscan(*replay, &seed); err == nil {
-		s = Generate(seed)
-	} else if _, err := fmt.Sscanf(*replay, "fencing:%d", &seed); err == nil {
-		s = GenerateFencing(seed)
-	} else if _, err := fmt.Sscanf(*replay, "routine:%d", &seed); err == nil {
-		s = GenerateRoutine(seed)
-	} else if _, err := fmt.Sscanf(*replay, "late:%d", &seed); err == nil {
-		s = GenerateLateAnswers(seed)
-	} else if _, err := fmt.Sscanf(*replay, "options:%d", &seed); err == nil {
-		s = GenerateOptions(seed)
+	prefix := strings.TrimRight(*replay, "0123456789")
+	if seed, err := strconv.ParseUint((*replay)[len(prefix):], 10, 64); err == nil && generators[prefix] != nil {
+		s = generators[prefix](seed)
 	} else {
 		s = readScenario(t, *replay)
 	}

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import "math/rand/v2"
+
+// remoteStorageTheme holds the features and steps of the scenarios that [GenerateRemoteStorage] creates.
+var remoteStorageTheme = theme{
+	features:      "plain plain plain slow promotable promotable clone group order on-fail timing policy",
+	daemons:       "crmd crmd crmd messagingd cibd lrmd",
+	conditions:    "break-device break-device clear-history maintenance maintenance refresh cleanup fail-action",
+	work:          "fence power-off partition partition partition partition freeze shutdown kill cold-start",
+	interferences: "kill kill hang fence partition shutdown power-off cold-start cold-start cleanup cleanup refresh move maintenance",
+}
+
+// remoteStorageLayouts have no reservations, because a remote node cannot register itself.
+var remoteStorageLayouts = []string{"fabric", "fabric", "fabric", "fabric,switch", "fabric strips", "switch fabric"}
+
+// GenerateRemoteStorage returns the scenario of a seed for a cluster with a remote node and storage fencing. A remote
+// node that is cut off keeps its services running, so the cluster must remember the fencing until they have ended.
+func GenerateRemoteStorage(seed uint64) Scenario {
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 7)), theme: &remoteStorageTheme} //nolint:gosec // a seed must be repeatable
+	g.features = []string{"remote", g.word(g.theme.features), g.word(g.theme.features)}
+	for g.nodes < 3 { // Two nodes could cut each other off; see majorityLayouts.
+		g.scenario, g.others = nil, nil
+		g.drawCluster()
+	}
+	// The cluster keeps trying to connect to a node that it has cut off. A short interval would exceed maxTransitions.
+	g.scenario[1] = Line{Verb: "remote"}.withArg("reconnect", g.maybeOneOf(60, "60s"))
+	g.addDevices(oneOf(g, remoteStorageLayouts...))
+	g.deviceFaults = "fails fails hangs slow"
+	g.machine, g.focused = "far", g.percent(50)
+	g.drawResources()
+	g.drawFencingEpisodes()
+	g.drawAftermath()
+	return g.scenario
+}
