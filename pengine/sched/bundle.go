@@ -187,6 +187,8 @@ func (b bundleVariant) createActions() {
 			r.pseudoOp(p[0], true, true)
 			r.pseudoOp(p[1], true, true).priority = infinity
 		}
+	} else if r.hasFormerRole() {
+		r.createFormerDemotion()
 	}
 }
 
@@ -210,6 +212,8 @@ func (b bundleVariant) internalConstraints() {
 	if k.Is(status.Promotable) {
 		r.orderRoleChanges()
 		through([2]string{taskDemote, taskDemoted}, [2]string{taskPromote, taskPromoted})
+	} else if r.hasFormerRole() {
+		r.orderFormerDemotion()
 	}
 }
 

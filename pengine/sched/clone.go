@@ -43,6 +43,8 @@ func (c clone) createActions() {
 	c.s.createInstanceActions(c.rsc, c.children)
 	if c.Is(status.Promotable) {
 		c.promotableActions()
+	} else if c.hasFormerRole() {
+		c.createFormerDemotion()
 	}
 }
 
@@ -74,6 +76,8 @@ func (c clone) internalConstraints() {
 	}
 	if r.Is(status.Promotable) {
 		r.orderPromotable()
+	} else if r.hasFormerRole() {
+		r.orderFormerDemotion()
 	}
 }
 

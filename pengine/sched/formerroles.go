@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file handles a clone or bundle that is no longer promotable, but still has a promoted instance. That instance is
+// demoted. Order constraints refer to the pseudo actions of the whole clone or bundle, so the demotion needs those actions too.
+// There are none for a promotion, because they would let the resources that are ordered after a promotion keep running.
+
+// hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance. The result is false for a
+// CIB that comes from Pacemaker, which does not order such a demotion.
+func (r *rsc) hasFormerRole() bool {
+	clone := r
+	if r.bundle != nil {
+		clone = r.bundle.child
+	}
+	return clone != nil && !clone.Is(status.Promotable) && r.s.c.IsRunByQuorate() && len(r.promotedParts()) > 0
+}
+
+// promotedParts returns the children of a group, clone or bundle that are promoted or contain a promoted resource.
+func (r *rsc) promotedParts() []*rsc {
+	parts := r.children
+	if r.bundle != nil {
+		parts = []*rsc{r.bundle.child}
+	}
+	var promoted []*rsc
+	for _, k := range parts {
+		if slices.ContainsFunc(k.primitives(), func(p *rsc) bool { return p.Role == status.RolePromoted }) {
+			promoted = append(promoted, k)
+		}
+	}
+	return promoted
+}
+
+// createFormerDemotion creates the pseudo actions around the demotion of a clone or bundle, and of the groups in it.
+func (r *rsc) createFormerDemotion() {
+	_, demoting := r.roleChanges()
+	r.pseudoOp(taskDemote, !demoting, true)
+	r.pseudoOp(taskDemoted, !demoting, true).priority = infinity
+	for _, k := range r.promotedParts() {
+		if k.Variant == status.Group {
+			k.createFormerDemotion()
+		}
+	}
+}
+
+// orderFormerDemotion orders the actions that [rsc.createFormerDemotion] has created.
+func (r *rsc) orderFormerDemotion() {
+	orderTasks(r, taskDemote, r, taskDemoted, relOrdered)
+	orderTasks(r, taskDemoted, r, taskStop, relOrdered)
+	parts := r.promotedParts()
+	for i, k := range parts {
+		orderTasks(r, taskDemote, k, taskDemote, relThenImpliesFirstGraphed)
+		orderTasks(k, taskDemote, r, taskDemoted, relFirstImpliesThenGraphed)
+		if i > 0 && r.Ordered {
+			orderTasks(k, taskDemote, parts[i-1], taskDemote, relOrdered)
+		}
+		if k.Variant == status.Group {
+			k.orderFormerDemotion()
+		}
+	}
+}
