@@ -66,6 +66,9 @@ func (n *Node) ActiveList(except ...string) string {
 		}
 		a := n.instances[id].Agent
 		e := activelist.Entry{ID: id, Class: a.Class, Provider: a.Provider, Type: a.Type}
+		if i := n.instances[id]; i.Known() && i.Promoted {
+			e.Role = activelist.Promoted
+		}
 		for _, r := range []*Resource{n.resources[id], n.unconfirmed[id]} {
 			if r != nil && a.IsConnection() {
 				e.Container = cmp.Or(e.Container, r.Container())

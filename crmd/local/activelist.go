@@ -5,6 +5,7 @@ package local
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
@@ -27,9 +28,14 @@ func (l *machine) unconfigured(ids []string) []string {
 		if base := status.StripInstance(id); base != id {
 			id = base + ":0" // An instance beyond clone-max is not forgotten, because its clone is still configured.
 		}
+		if owner, _, isAddress := strings.Cut(id, "-ip-"); isAddress && isBundle(config.FindResource(owner, status.MatchExact)) {
+			return true // Neither is the address of a removed replica.
+		}
 		return config.IsConfigured(id, true) // A resource that has moved into a bundle is still configured.
 	})
 }
+
+func isBundle(r *status.Resource) bool { return r != nil && r.Bundle != nil }
 
 // shownAsActive returns the set of resources that the CIB shows as possibly active here.
 func (l *machine) shownAsActive() map[string]bool {

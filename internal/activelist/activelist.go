@@ -22,10 +22,14 @@ type Entry struct {
 	ID                    string
 	Class, Provider, Type string
 	Container             string // the container of a guest node's connection, or ""
+	Role                  string // [Promoted] if the resource may be promoted, or ""
 }
 
+// Promoted is the role of an [Entry] whose resource may be promoted.
+const Promoted = "promoted"
+
 func (e *Entry) fields() []*string {
-	return []*string{&e.ID, &e.Class, &e.Provider, &e.Type, &e.Container}
+	return []*string{&e.ID, &e.Class, &e.Provider, &e.Type, &e.Container, &e.Role}
 }
 
 // Format returns the value of [Attr]. Spaces separate the entries, and slashes separate their fields.

@@ -14,7 +14,7 @@ func FuzzListSurvivesFormatting(f *testing.F) {
 	f.Add("unit", "", "mount@/a b%2F", "")
 	f.Fuzz(func(t *testing.T, id, provider, typ, container string) {
 		Parse(typ)
-		list := []Entry{{id, "ocf", provider, typ, container}, {ID: "next"}}
+		list := []Entry{{id, "ocf", provider, typ, container, Promoted}, {ID: "next"}}
 		if got := Parse(Format(list)); !slices.Equal(got, list) {
 			t.Errorf("got %q, want %q", got, list)
 		}

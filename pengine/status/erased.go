@@ -119,7 +119,7 @@ func (c *Cluster) withAssumedHistories(n *Node, state *etree.Element) *etree.Ele
 	return state
 }
 
-// assumedHistory builds an lrm_resource element that shows a resource as started. It returns nil for
+// assumedHistory builds an lrm_resource element that shows a resource as started or promoted. It returns nil for
 // the connection to a remote node, because that node's state is tracked separately.
 //
 // If the resource is the connection to a guest node, the history also gets a failed monitor, so that the guest is
@@ -135,7 +135,11 @@ func assumedHistory(e activelist.Entry, n *Node) *etree.Element {
 			"interval", interval, "call-id", call, "rc-code", rc, "op-status", "0", "on_node", n.Name,
 			"transition-key", "0:0:0:00000000-0000-0000-0000-000000000000")
 	}
-	add("_last_0", "start", "0", "1", "0")
+	task := "start"
+	if e.Role == activelist.Promoted {
+		task = "promote"
+	}
+	add("_last_0", task, "0", "1", "0")
 	if !isConnection(history) {
 		return history
 	}

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import "testing"
+
+// Parts of the scripts in this file. The replica box-1 is promoted and runs on node1.
+const (
+	secondReplicaLeads = "bundle box podman image=i replicas=2 promoted-max=1 network ip-range-start=127.0.0.21 add-host=false primitive db\n" +
+		"location first box 200: node3\nlocation second box 100: node1\nlocation top box role=Promoted 100: node1\n"
+	awaitSecondReplica = "|file top.db.box-podman-1@node1|idle"
+	removeReplica      = `|edit replicas="2" replicas="1"|idle`
+	ledBySecondReplica = walkDatabase + secondReplicaLeads + "order led Mandatory: box:promote lead:start" + awaitSecondReplica +
+		"|file up.lead.*|sh echo 3 >slow.stop.lead"
+)
+
+// The promoted replica is removed while its host is in maintenance, so it stays promoted. No other replica may be promoted.
+func TestRemovedReplicaInMaintenanceCountsAsPromoted(t *testing.T) {
+	const removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle" + removeReplica
+	runWalkCases(t, map[string]string{
+		"control":        removed + "|sleep 4",
+		"refresh":        removed + refreshAll + "|sleep 4",
+		"refresh bundle": removed + "|crm resource refresh box|idle|sleep 4",
+		"cleanup":        removed + "|crm resource cleanup|idle|sleep 4",
+	})
+}
+
+// The promoted replica is removed in maintenance mode. Its dependent must stop first when the maintenance ends.
+func TestRemovedReplicaStopsAfterItsDependent(t *testing.T) {
+	// The agent is changed so that it also notices the stop of a promoted instance under the dependent.
+	const watch = `|sh sed -i '/^stop)$/a if has top.$r.$m && has up.lead.*; then note VIOLATION: lead still runs; fi' ocf/test/traced`
+	const removed = ledBySecondReplica + watch + beginMaintenance + removeReplica
+	runWalkCases(t, map[string]string{
+		"control": removed + endMaintenance,
+		"refresh": removed + refreshAll + endMaintenance,
+	})
+}
+
+// The address of a removed replica must be stopped, even if a refresh comes first.
+func TestAddressOfRemovedReplicaIsStopped(t *testing.T) {
+	const (
+		removed = tracedDatabase + secondReplicaLeads + awaitSecondReplica + beginMaintenance + removeReplica
+		stopped = endMaintenance + "|sleep 3|sh ! ls up.box-ip-127.0.0.22.*"
+	)
+	runWalkCases(t, map[string]string{"control": removed + stopped, "refresh": removed + refreshAll + stopped})
+}
+
+// A bundle stops being promotable. The dependent of its promoted role must stop before the demotion.
+func TestBundleIsDemotedAfterItsDependentIfPromotedMaxBecomesZero(t *testing.T) {
+	runWalkCases(t, map[string]string{
+		"control": ledBySecondReplica + "|crm resource demote box|event demote db|idle",
+		"zero":    ledBySecondReplica + `|edit promoted-max="1" promoted-max="0"|event demote db|idle`,
+	})
+}
+
+// A guest node that runs a promoted instance is deleted while its host is in maintenance, so the instance stays promoted.
+func TestInstanceInDeletedGuestCountsAsPromoted(t *testing.T) {
+	const deleted = tracedGuest + tracedDatabase + "clone dbs db meta promotable=true\nlocation top dbs role=Promoted 100: g" +
+		"|file top.db.vm@node3|idle|crm node maintenance node3|idle|crm resource meta vm delete remote-node|idle"
+	runWalkCases(t, map[string]string{"control": deleted + "|sleep 4", "refresh": deleted + "|crm resource refresh dbs|idle|sleep 4"})
+}
+
+// These cases reach the same states as the tests above by other steps.
+func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
+	const held = tracedDatabase + secondReplicaLeads + awaitSecondReplica + "|crm node maintenance node1|idle"
+	runWalkCases(t, map[string]string{
+		"refresh without removal": held + refreshAll + "|sleep 4",
+		"stack restarts":          held + removeReplica + "|stop 1|start 1|sleep 12",
+		"host dies":               held + removeReplica + "|off 1|event fenced node1|file top.db.box-podman-0*",
+		"renamed":                 held + renameBundle + "|sleep 8",
+	})
+}
+
+// A clone stops being promotable. The dependent of its promoted role must stop before the demotion.
+func TestCloneIsDemotedAfterItsDependentIfPromotionIsTurnedOff(t *testing.T) {
+	const steps = "\norder led Mandatory: dbs:promote lead:start|file up.lead.*|sh echo 3 >slow.stop.lead" +
+		"|crm resource meta dbs set promotable false|event demote db|idle"
+	runWalkCases(t, map[string]string{
+		"primitive":     walkDatabase + "clone dbs db meta promotable=true" + steps,
+		"notifications": walkDatabase + "clone dbs db meta promotable=true notify=true" + steps,
+		"group":         walkDatabase + "group both db\nclone dbs both meta promotable=true" + steps,
+	})
+}
