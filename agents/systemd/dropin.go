@@ -29,10 +29,13 @@ func dropInText(name string) string {
 	return text
 }
 
-// installDropIn writes a unit's drop-in and makes systemd load it.
-func (c *Class) installDropIn(ctx context.Context, name string) error {
+// keepFailure is the part of a drop-in file that keeps a failed unit loaded.
+const keepFailure = "\n[Unit]\nCollectMode=inactive\n"
+
+// installDropIn writes a unit's drop-in with the given text, and makes systemd load it.
+func (c *Class) installDropIn(ctx context.Context, name, text string) error {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	path, text := filepath.Join(dir, dropInName), dropInText(name)
+	path := filepath.Join(dir, dropInName)
 	if old, err := os.ReadFile(path); err != nil || string(old) != text {
 		if err := errors.Join(
 			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),

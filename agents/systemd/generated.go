@@ -46,16 +46,21 @@ func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 	if err != nil || !statusAction().Match(text) {
 		return agents.Result{Exit: agents.Unimplemented}
 	}
-	timeout := time.Until(halfway(ctx))
-	o := exec.Runner{Clock: c.cfg.Clock}.Run(ctx, exec.Command{
-		Path: path, Args: []string{"status"}, Dir: "/", Timeout: timeout,
-		Env: append(slices.Clone(c.cfg.Env), "SYSTEMCTL_SKIP_REDIRECT=1"),
-	})
-	return o.Result("Init script", path, timeout, lsb.StatusCode)
+	return c.runDirectly(ctx, path, "status", time.Until(halfway(ctx)), lsb.StatusCode)
 }
 
-// lostDaemonResult does not report the service as stopped, because its unit needs a stop before it can start again.
-func lostDaemonResult(name string, u unit) agents.Result {
-	return agents.Failed(agents.GenericError, agents.StatusDone,
-		"systemd unit %s has no process left, and %s reports that the service is not running", name, u.service.script)
+// undoStart runs the stop action of an init script whose start has not succeeded. systemd neither runs that action nor kills the
+// processes of such a unit, although the script may have launched its daemon.
+func (c *Class) undoStart(ctx context.Context, path string) agents.Result {
+	deadline, _ := ctx.Deadline()
+	return c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })
+}
+
+// runDirectly runs an action of an init script, and keeps the script from passing that action on to systemd.
+func (c *Class) runDirectly(ctx context.Context, path, action string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
+	o := exec.Runner{Clock: c.cfg.Clock}.Run(ctx, exec.Command{
+		Path: path, Args: []string{action}, Dir: "/", Timeout: timeout,
+		Env: append(slices.Clone(c.cfg.Env), "SYSTEMCTL_SKIP_REDIRECT=1"),
+	})
+	return o.Result("Init script", path, timeout, code)
 }

@@ -25,7 +25,9 @@ type unit struct {
 	stale       bool     // the unit's files have changed since systemd loaded them
 	hasJob      bool     // a job is queued or running
 	abandoned   bool     // the unit is not active, but processes that systemd should have ended still run
-	service     service  // set only for a service that is active or has failed
+	service     service  // mostly empty unless the unit is a service that is active or has failed
+	// forgetsFailure is set if systemd unloads the unit when it fails, so that it seems to have stopped cleanly.
+	forgetsFailure bool
 	// These two fields are set only for an active umbrella unit; see [judgeParts].
 	startingPart, deadPart string
 	// The remaining fields are set only if the unit is not active.
@@ -110,7 +112,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	wantedBy := slices.DeleteFunc(namesIn(p, "WantedBy"), func(name string) bool { return filepath.Ext(name) != ".service" })
 	u.triggers = append(namesIn(p, "TriggeredBy"), wantedBy...)
 	u.stale, _ = p["NeedDaemonReload"].(bool)
-	u.hasJob = isJob(p["Job"])
+	u.hasJob, u.forgetsFailure = isJob(p["Job"]), p["CollectMode"] == "inactive-or-failed"
 	if id, ok := p["Id"].(string); ok {
 		conn.stops.watch(id)
 	}

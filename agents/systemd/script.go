@@ -44,10 +44,13 @@ func (c *Class) confirmRunning(ctx context.Context, req agents.Request, name str
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
 	u, err := c.currentState(ctx, name)
-	if err != nil || !c.hasLostDaemon(ctx, name, u) {
+	if err != nil {
 		return r
 	}
-	failed := lostDaemonResult(name, u)
+	failed := c.checkDaemon(ctx, name, u)
+	if isSuccess(failed) {
+		return r
+	}
 	failed.Started, failed.Ended = r.Started, c.cfg.Clock.Wall()
 	return failed
 }

@@ -22,6 +22,10 @@ type service struct {
 	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
 	// hasYoungProcess is set if the service has no main process, and other processes that may be short-lived helpers.
 	hasYoungProcess bool
+	// hasExited is set if the service is active, but is known to have had a daemon and has no process left. If hidesExit is
+	// set instead, the service has a process whose exit could not be told from the end of a setup command.
+	hasExited, hidesExit bool
+	isHalfStarted        bool // the start is still in progress, or has failed
 	// stopUnproven is set if the service has failed after a successful start, and its stop commands
 	// were not seen to succeed.
 	stopUnproven bool
@@ -35,6 +39,11 @@ const exited, killed int32 = 1, 2
 
 // readService fills in u.service. The properties are those of the unit.
 func (c *connection) readService(ctx context.Context, name string, properties map[string]any, u *unit) error {
+	s := &u.service
+	if source, _ := properties["SourcePath"].(string); filepath.Base(filepath.Dir(source)) == "init.d" {
+		s.script = source
+	}
+	s.isHalfStarted = u.active == "activating" || u.active == "failed" && !hasStarted(properties)
 	if filepath.Ext(name) != ".service" || !isActive(*u) && u.active != "failed" {
 		return nil
 	}
@@ -42,20 +51,16 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 	if err != nil {
 		return err
 	}
-	s := &u.service
 	commands, _ := p["ExecStop"].([][]any)
 	postCommands, _ := p["ExecStopPost"].([][]any)
 	s.activated, _ = properties["ActiveEnterTimestampMonotonic"].(uint64)
-	if source, _ := properties["SourcePath"].(string); filepath.Base(filepath.Dir(source)) == "init.d" {
-		s.script = source
-	}
 	s.remains, _ = p["RemainAfterExit"].(bool)
 	s.oneshot, s.hasStopCommand = p["Type"] == "oneshot", len(commands)+len(postCommands) > 0
 	switch {
 	case u.active == "failed":
 		id, _ := properties["Id"].(string)
 		proven := (len(commands) == 0 || c.stops.hasSucceeded(id, s.activated)) && haveSucceeded(postCommands)
-		s.stopUnproven = !proven && hasStarted(properties) && p["Result"] != "oom-kill"
+		s.stopUnproven = !proven && !s.isHalfStarted && p["Result"] != "oom-kill"
 		// systemd neither knows nor kills the daemon of an init script, so any survivor may be that daemon.
 		if s.stopUnproven && s.remains && p["Type"] == "forking" && p["ExecMainPID"] == uint32(0) && len(u.survivors) > 0 {
 			u.abandoned = true
@@ -64,6 +69,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
+		pidFile, _ := p["PIDFile"].(string)
+		s.hasExited = u.sub == "exited" && len(processes) == 0 && (pidFile != "" || p["ExecMainCode"] == killed)
+		s.hidesExit = len(processes) > 0 && pidFile == "" && s.script == ""
 		return err
 	}
 	return nil

@@ -32,12 +32,19 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	})
-	if clusterStopping {
+	switch {
+	case u.forgetsFailure && isActive(u) && a.needsStopCommand():
+		// The new drop-in also replaces that of an older release; see the next case.
+		if err := c.installDropIn(ctx, name, dropInText(name)+keepFailure); err != nil {
+			c.cfg.Log.Warn("cannot install the drop-in file; a failure of the stop command will not be noticed", "unit", name, "error", err)
+		}
+		defer func() { c.removeDropIn(ctx, name) }()
+	case clusterStopping:
 		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
 		// and that service is waiting for this unit to stop. But the drop-in of an older release tells
 		// systemd to stop this unit only after the cluster's service has stopped.
 		c.removeDropIn(ctx, name)()
-	} else {
+	default:
 		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
 		// reload that follows, so do not wait for it.
 		defer func() { c.removeDropIn(ctx, name) }()
@@ -51,11 +58,12 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err = cmp.Or(err, waitErr); err != nil {
 		return errorResult("stop", err)
 	}
-	return c.checkStopped(ctx, name, result)
+	return c.checkStopped(ctx, name, result, u.service)
 }
 
-// checkStopped returns the result of a stop whose job has ended with the given result.
-func (c *Class) checkStopped(ctx context.Context, name, result string) agents.Result {
+// checkStopped returns the result of a stop whose job has ended with the given result. The last argument describes the
+// service before the stop.
+func (c *Class) checkStopped(ctx context.Context, name, result string, before service) agents.Result {
 	limit := halfway(ctx)
 	u, err := c.waitUntilSettled(ctx, name)
 	// A unit that looks like a client may be a worker that a command has started, so it gets some time too.
@@ -71,6 +79,9 @@ func (c *Class) checkStopped(ctx context.Context, name, result string) agents.Re
 	}
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
+	}
+	if before.script != "" && before.isHalfStarted && len(u.survivors) > 0 {
+		return c.undoStart(ctx, before.script)
 	}
 	if u.active == "failed" {
 		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)

@@ -215,7 +215,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		c.cfg.Log.Warn("a stop of this unit can leave child processes running; use KillMode=mixed unless that is intended",
 			"unit", name, "setting", "KillMode="+u.killMode)
 	}
-	if err := c.installDropIn(ctx, name); err != nil {
+	if err := c.installDropIn(ctx, name, dropInText(name)); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
 	result, err := c.runJob(ctx, verb, name)
@@ -234,6 +234,10 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if !isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone,
 			"systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
+	}
+	if u.service.hidesExit {
+		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; set PIDFile= or remove the setting",
+			"unit", name, "setting", "RemainAfterExit=yes")
 	}
 	c.activations.observe(name, u, false)
 	return agents.Result{}
@@ -254,19 +258,31 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case a.StopRequested && c.hasFailedStop(name, u):
 		// The state "failed" alone is not enough, because a successful stop can leave that state too.
 		return failedStopResult(name)
-	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
+	// In the next two cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
-	case u.deadPart != "":
-		return deadPartResult(name, u)
 	case u.leftoverPart != "":
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
 	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)
 	case isStopped(u):
 		return agents.Result{Exit: agents.NotRunning}
+	}
+	return c.checkDaemon(ctx, name, u)
+}
+
+// checkDaemon fails if a unit is active although its daemon has ended. It does not report the service as stopped, because the
+// unit needs a stop before it can start again.
+func (c *Class) checkDaemon(ctx context.Context, name string, u unit) agents.Result {
+	switch {
+	case u.deadPart != "":
+		return deadPartResult(name, u)
+	case u.service.hasExited:
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"the daemon of systemd unit %s has ended, and only RemainAfterExit=yes keeps the unit active", name)
 	case c.hasLostDaemon(ctx, name, u):
-		return lostDaemonResult(name, u)
+		return agents.Failed(agents.GenericError, agents.StatusDone,
+			"systemd unit %s has no process left, and %s reports that the service is not running", name, u.service.script)
 	}
 	return agents.Result{}
 }

@@ -51,3 +51,25 @@ esac
 	}
 	t.Log(c.run(node, "crm_mon", "-1"))
 }
+
+// An init script launches its daemon and waits for it to become ready, which takes too long on node1. The daemon must be
+// gone before the resource starts on node2.
+func TestDaemonOfInitScriptRunsOnceAfterItsStartTimesOut(t *testing.T) {
+	c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": `#!/bin/sh
+case $1 in
+start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid
+	while [ -e /run/db.slow ]; do sleep 1; done ;;
+stop) [ -e /run/db.pid ] && kill $(cat /run/db.pid); rm -f /run/db.pid ;;
+status) kill -0 $(cat /run/db.pid) || exit 3 ;;
+esac
+`})
+	c.run(c.Node(1), "touch", "/run/db.slow")
+	c.crmConfigure(c.Node(1), "primitive r0 systemd:db op start timeout=5s op monitor interval=2s\nlocation home r0 100: node1")
+	c.awaitResourceOn("r0", c.Node(2))
+	if records := c.Fence().Records(); len(records) > 0 {
+		t.Fatalf("a node was fenced: %v", records)
+	}
+	if left := c.run(c.Node(1), "sh", "-c", "ps -eo pid,args | grep 'sleep 424[2]' || true"); strings.Contains(left, "sleep") {
+		t.Errorf("the daemon still runs on node1: %s", left)
+	}
+}

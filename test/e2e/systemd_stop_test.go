@@ -116,3 +116,11 @@ func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
 		})
 	}
 }
+
+// A oneshot service must not become active on two nodes when its stop command fails, even if systemd unloads failed units.
+func TestCollectedUnitRunsOnceIfItsStopFails(t *testing.T) {
+	unit := "[Unit]\nCollectMode=inactive-or-failed\n" + addressUnit("oneshot", "/bin/false")
+	if !moveAddressUnit(t, map[string]string{"vip.service": unit}, "true") {
+		t.Error("the node whose stop had failed was not fenced")
+	}
+}

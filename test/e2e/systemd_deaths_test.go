@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/test/e2e/lab"
+)
+
+// checkDaemonsAreRestarted configures one resource for each agent on node1, kills each daemon, and waits for its second
+// start. Each daemon writes its PID to /run/NAME.pid and appends a line to /run/NAME.starts.
+func (c *cluster) checkDaemonsAreRestarted(t *testing.T, signal string, agents ...string) {
+	t.Helper()
+	node, text := c.Node(1), ""
+	var names []string
+	for _, agent := range agents {
+		_, name, _ := strings.Cut(agent, ":")
+		names = append(names, name)
+		text += fmt.Sprintf("primitive %s %s op monitor interval=2s\nlocation at-%[1]s %[1]s 100: node1\n", name, agent)
+	}
+	c.crmConfigure(node, text)
+	for _, name := range names {
+		c.awaitResourceOn(name, node)
+	}
+	c.awaitIdle()
+	for _, name := range names {
+		c.run(node, "sh", "-c", "kill -"+signal+" $(cat /run/"+name+".pid)")
+	}
+	for _, name := range names {
+		lab.Until(t, formTimeout, name+" is restarted after its daemon has died", func() error {
+			if strings.Count(c.run(node, "cat", "/run/"+name+".starts"), "\n") < 2 {
+				return errors.New("it was started only once")
+			}
+			return nil
+		})
+	}
+}
+
+// The cluster must restart a dead daemon behind an umbrella unit, whichever class the resource has. The init scripts
+// pass every action on to systemd.
+func TestDeathOfOnlyPartIsNoticedByScriptClasses(t *testing.T) {
+	files := map[string]string{}
+	for _, name := range []string{"dbunit", "dbservice", "dblsb"} {
+		files["/etc/init.d/"+name] = debianScript("exit 1\n")
+		files[name+".service"] = "[Unit]\nWants=" + name + "-main.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
+		files[name+"-main.service"] = fmt.Sprintf("[Unit]\nPartOf=%s.service\nBefore=%[1]s.service\n[Service]\n"+
+			"ExecStart=/bin/sh -c 'echo >>/run/%[1]s.starts; echo $$$$ >/run/%[1]s.pid; exec sleep infinity'\n", name)
+	}
+	clusterWithUnits(t, files).checkDaemonsAreRestarted(t, "KILL", "systemd:dbunit", "service:dbservice", "lsb:dblsb")
+}
+
+// Debian's PostgreSQL has an umbrella unit and an init script. The service class prefers the script.
+func TestDeathOfDebianPostgreSQLIsRecovered(t *testing.T) {
+	c := clusterWithUnits(t, nil)
+	node := c.Node(1)
+	c.onAll("systemctl unmask postgresql; systemctl stop postgresql")
+	c.run(node, "sh", "-c", "pg_lsclusters -h | grep -q . || pg_createcluster $(ls /usr/lib/postgresql) main; systemctl daemon-reload")
+	c.crmConfigure(node, "primitive r0 service:postgresql op monitor interval=2s op start timeout=60s\nlocation home r0 100: node1")
+	c.awaitResourceOn("r0", node)
+	c.awaitIdle()
+	c.run(node, "pg_isready", "-t", "10")
+	c.run(node, "sh", "-c", "kill -9 $(head -1 /var/lib/postgresql/*/main/postmaster.pid)")
+	c.awaitOutput(node, "crm_mon -1 -f", "fail-count=1")
+	lab.Until(t, formTimeout, "the server accepts connections again", func() error { return node.Exec(t.Context(), "pg_isready").Err() })
+}
+
+// The cluster must restart the dead daemon of a unit with RemainAfterExit=yes. If systemd does not know the daemon, the
+// executor must warn of that.
+func TestDeathOfDaemonOfRemainingUnitIsNoticed(t *testing.T) {
+	unit := func(name, settings string) string {
+		return fmt.Sprintf("[Service]\nType=forking\nRemainAfterExit=yes\n%s\n"+
+			"ExecStart=/bin/sh -c 'echo >>/run/%s.starts; sleep infinity & echo $$! >/run/%[2]s.pid'\n", settings, name)
+	}
+	c := clusterWithUnits(t, map[string]string{
+		"named.service":   unit("named", "PIDFile=/run/named.pid"),
+		"guessed.service": unit("guessed", ""),
+		"unknown.service": unit("unknown", "GuessMainPID=no"),
+	})
+	c.checkDaemonsAreRestarted(t, "TERM", "systemd:named", "systemd:guessed")
+	c.crmConfigure(c.Node(1), "primitive unknown systemd:unknown\nlocation at-unknown unknown 100: node1")
+	c.awaitOutput(c.Node(1), "journalctl -u quorate-lrmd -o cat -g daemon.may.not.be.noticed", "unknown.service")
+}
