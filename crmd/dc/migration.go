@@ -205,15 +205,12 @@ func (s *nodeStates) findErasedMigrations() {
 		records, n := s.HistoryOf(m.source, m.resource), s.Peers.ByUUID(m.source)
 		// A joining node deletes its history before it writes it again.
 		joining := n != nil && n.Online() && s.joins.phase(n.Member) != join.Confirmed
-		record := migrateToRecord(records)
-		isOpen := s.isOpenOnSource(records)
-		switch {
+		switch record := migrateToRecord(records); {
+		case s.isOver(m, records) && (!joining || s.hasStoppedCleanly(attrs.NodeID(s.Root, m.target))):
+			// A join may erase the record. A target that has shut down could not be probed then, and would be fenced.
 		case joining:
 			unfinished = append(unfinished, m)
-		case record != nil && !isOpen && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record):
-			// The migration is over: the source has ended its part, and the scheduler can rely on the target's history.
-			// Neither fact alone would prove that the migration is over.
-		case record == nil, s.isWrittenOff(m.source), !isOpen && s.targetHistoryMayMislead(m, record):
+		case record == nil, s.isWrittenOff(m.source), !s.isOpenOnSource(records) && s.targetHistoryMayMislead(m, record):
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
 		default:
@@ -221,6 +218,13 @@ func (s *nodeStates) findErasedMigrations() {
 		}
 	}
 	s.unfinished = unfinished
+}
+
+// isOver reports whether the source has ended its part of a migration, and the scheduler can rely on the target's history.
+// Neither fact alone would prove that the migration is over. The second argument is the source's <lrm_resource> element.
+func (s *nodeStates) isOver(m migration, records *etree.Element) bool {
+	record := migrateToRecord(records)
+	return record != nil && !s.isOpenOnSource(records) && s.targetHistorySuffices(m, record) && !s.targetHistoryMayMislead(m, record)
 }
 
 // targetHistorySuffices reports whether the scheduler can safely handle an interrupted migration
