@@ -187,6 +187,9 @@ func (m *machine) start(d daemon) {
 	if loop := m.looping[d]; loop.until > m.w.now {
 		p.after(loop.lives, func() {
 			m.absent[d] = max(m.absent[d], m.w.now+loop.down)
+			if d == messagingDaemon {
+				m.w.noCauseToStop = false // The last crash can follow a later step, and costs the node its quorum.
+			}
 			m.kill(d)
 		})
 	}
