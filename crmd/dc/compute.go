@@ -183,6 +183,9 @@ func (t *transitions) onComputed(ev step.Computed) {
 	}
 	t.recheckBy = ev.Reply.RecheckBy
 	t.startTransition(ev.Graph, ev.Reply, previous)
+	if !t.recheckBy.IsZero() {
+		t.setRecheckTimer()
+	}
 }
 
 // setHoldTimer sets the timer for the time at which a delayed scheduler run may begin.

@@ -111,11 +111,14 @@ func (t *transitions) haltTransition(why string) {
 	}
 }
 
-// recheck requests the periodic scheduler run, unless a transition is in progress.
+// recheck requests the periodic scheduler run. During a transition, it does so only if the scheduler's result may have changed
+// with time, for example because a failure has expired.
 func (t *transitions) recheck() {
-	if t.run == nil {
+	if t.run == nil || !t.recheckBy.IsZero() && !t.Now.Wall.Before(t.recheckBy) {
 		t.schedule("cluster recheck interval passed")
+		return
 	}
+	t.setRecheckTimer()
 }
 
 // fencingFollowUpDelay is how long the plan after a fencing waits for the running transition to end. A plan after each

@@ -56,3 +56,11 @@ resource name=warehouse prefer=node2 start=10m
 write
 power-off node=node2 for=1h after=10s`}.mustEndByItself(t)
 }
+
+// A resource fails to start on every node. The expiry of those failures must not wait for the slow start of an unrelated resource.
+func TestFailureExpiresDuringUnrelatedStart(t *testing.T) {
+	outage{service: "db", text: `cluster
+resource name=db failure-timeout=30s
+resource name=warehouse start=10m
+fail-action resource=db action=start times=3 after=0s`}.mustEndByItself(t)
+}
