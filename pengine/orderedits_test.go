@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package pengine_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// resourceEdits returns, by name, the changes that an administrator can make to the definition of a running resource. Its
+// primitives keep their IDs, because no order applies to the stop of a former ID; see docs/operations/limits.md.
+func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Element) {
+	last := func(e *etree.Element) *etree.Element {
+		if e.Tag == "primitive" {
+			return e
+		}
+		return document.ByID(e, "primitive", kind.last)
+	}
+	edits := map[string]func(*etree.Element){
+		"parameter": func(e *etree.Element) { setPair(last(e), "instance_attributes", id+"-params", "state", "new") },
+		"agent":     func(e *etree.Element) { document.Set(last(e), "type", "Other") },
+	}
+	var settings []string
+	if strings.Contains(kind.xml, "<clone") {
+		settings = []string{"clone-max=0", "notify=true", "ordered=true", "interleave=true"}
+	}
+	if kind.action == "promote" {
+		settings = append(settings, "promotable=false", "promoted-max=0", "target-role=Unpromoted")
+	}
+	for _, s := range settings {
+		name, value, _ := strings.Cut(s, "=")
+		edits[s] = func(e *etree.Element) { setPair(e, "meta_attributes", id+"-meta", name, value) }
+	}
+	return edits
+}
+
+// TestOrderHoldsWhileAResourceIsEdited changes the definition of either side of an order while both sides run.
+func TestOrderHoldsWhileAResourceIsEdited(t *testing.T) {
+	for _, a := range resourceKinds("a") {
+		for _, b := range resourceKinds("b") {
+			if strings.HasPrefix(a.name, "vm") || strings.HasPrefix(b.name, "vm") {
+				continue
+			}
+			settled := newOrderedPair(t, a.xml+b.xml, a.action, b.action, "")
+			settled.settle()
+			for id, kind := range map[string]resourceKind{"a": a, "b": b} {
+				edits := resourceEdits(kind, id)
+				for _, name := range slices.Sorted(maps.Keys(edits)) {
+					t.Run(fmt.Sprintf("%s/%s/%s:%s", a.name, b.name, id, name), func(t *testing.T) {
+						p := &orderedPair{t, document.Clone(settled.root), settled.needed, settled.dependent}
+						edits[name](document.ChildWith(document.At(p.root, "configuration", "resources"), "", "id", id))
+						if id == "b" {
+							p.disableFirst()
+						}
+						p.settle()
+					})
+				}
+			}
+		}
+	}
+}
