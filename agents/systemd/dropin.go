@@ -29,13 +29,13 @@ func dropInText(name string) string {
 	return text
 }
 
-// keepFailure is the part of a drop-in file that keeps a failed unit loaded.
-const keepFailure = "\n[Unit]\nCollectMode=inactive\n"
+// This drop-in keeps a unit loaded if its stop fails. Its name makes it override the administrator's drop-ins.
+const stopDropInName, stopDropInText = "zz-pacemaker-stop.conf", "[Unit]\nCollectMode=inactive\n"
 
-// installDropIn writes a unit's drop-in with the given text, and makes systemd load it.
-func (c *Class) installDropIn(ctx context.Context, name, text string) error {
+// installDropIn writes a drop-in file of a unit, and makes systemd load it.
+func (c *Class) installDropIn(ctx context.Context, name, file, text string) error {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	path := filepath.Join(dir, dropInName)
+	path := filepath.Join(dir, file)
 	if old, err := os.ReadFile(path); err != nil || string(old) != text {
 		if err := errors.Join(
 			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),
@@ -54,9 +54,9 @@ func (c *Class) installDropIn(ctx context.Context, name, text string) error {
 // removeDropIn deletes a unit's drop-in file and reloads systemd in the background. The
 // drop-in stays in effect until the reload finishes, which is usually harmless. The
 // returned function waits for the reload.
-func (c *Class) removeDropIn(ctx context.Context, name string) (wait func()) {
+func (c *Class) removeDropIn(ctx context.Context, name, file string) (wait func()) {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	if err := os.Remove(filepath.Join(dir, dropInName)); err != nil {
+	if err := os.Remove(filepath.Join(dir, file)); err != nil {
 		return func() {}
 	}
 	_ = os.Remove(dir) // succeeds only if the directory is empty

@@ -49,6 +49,25 @@ func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 	return c.runDirectly(ctx, path, "status", time.Until(halfway(ctx)), lsb.StatusCode)
 }
 
+// maySurviveIn reports whether the daemon of an init script whose start did not succeed may be among the remaining processes of u.
+func (s service) maySurviveIn(u unit) bool {
+	return s.script != "" && s.isHalfStarted && len(u.survivors) > 0
+}
+
+// mayRunHalfStarted reports whether the failed start of an init script has left processes, and the script does not deny that
+// its service runs.
+func (c *Class) mayRunHalfStarted(ctx context.Context, u unit) bool {
+	if !u.service.maySurviveIn(u) {
+		return false
+	}
+	r := c.askScript(ctx, u.service.script)
+	return r.Status != agents.StatusDone || r.Exit != agents.NotRunning
+}
+
+func halfStartedResult(name string) agents.Result {
+	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s failed to start, but has left processes running", name)
+}
+
 // undoStart runs the stop action of an init script whose start has not succeeded. systemd neither runs that action nor kills the
 // processes of such a unit, although the script may have launched its daemon.
 func (c *Class) undoStart(ctx context.Context, path string) agents.Result {

@@ -31,23 +31,28 @@ func (c *Class) RunScript(ctx context.Context, req agents.Request, run func(agen
 	if req.Action == "monitor" && r.Status == agents.StatusDone && r.Exit == agents.NotRunning && c.isRunning(ctx, name) {
 		r = run(req)
 	}
-	if req.Action == "monitor" && isSuccess(r) {
-		r = c.confirmRunning(ctx, req, name, r)
+	if req.Action == "monitor" && r.Status == agents.StatusDone {
+		r = c.confirmStatus(ctx, req, name, r)
 	}
 	c.track(ctx, req, name, r)
 	return r
 }
 
-// confirmRunning returns r, the result of a successful monitor, unless the script's unit has lost its daemon. A script that
-// asks systemd does not notice that.
-func (c *Class) confirmRunning(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
+// confirmStatus returns r, the result of a monitor, unless the script's unit is active without its daemon or has failed
+// with it. A script that asks systemd notices neither.
+func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name string, r agents.Result) agents.Result {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOf(req)-r.Ended.Sub(r.Started))
 	defer cancel()
 	u, err := c.currentState(ctx, name)
 	if err != nil {
 		return r
 	}
-	failed := c.checkDaemon(ctx, name, u)
+	var failed agents.Result
+	if isSuccess(r) {
+		failed = c.checkDaemon(ctx, name, u)
+	} else if r.Exit == agents.NotRunning && c.mayRunHalfStarted(ctx, u) {
+		failed = halfStartedResult(name)
+	}
 	if isSuccess(failed) {
 		return r
 	}
@@ -64,6 +69,7 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var r agents.Result
+	before, _ := c.mgr.unit(ctx, name)
 	jobs, _ := c.mgr.stopJobs(ctx, name)
 	err := c.awaitStopJobs(ctx, name, halfway(ctx))
 	if err == nil {
@@ -77,6 +83,10 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 		})
 	}
 	switch {
+	case err == nil && isSuccess(r) && before.service.isHalfStarted:
+		if u, err := c.mgr.unit(ctx, name); err == nil && before.service.maySurviveIn(u) {
+			r = c.undoStart(ctx, before.service.script)
+		}
 	case err == nil:
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		r = agents.Failed(agents.GenericError, agents.StatusTimeout, "%v after %s", err, agents.Readable(timeout))

@@ -5,7 +5,11 @@ package systemd
 
 import (
 	"context"
+	"errors"
+	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -22,7 +26,7 @@ type service struct {
 	hasDaemon      bool // a daemon runs or has run; set only for an active service that can remain without one
 	// hasYoungProcess is set if the service has no main process, and other processes that may be short-lived helpers.
 	hasYoungProcess bool
-	// hasExited is set if the service is active, but is known to have had a daemon and has no process left. If hidesExit is
+	// hasExited is set if the service is active, but its daemon is known to have ended. If hidesExit is
 	// set instead, the service has a process whose exit could not be told from the end of a setup command.
 	hasExited, hidesExit bool
 	isHalfStarted        bool // the start is still in progress, or has failed
@@ -69,12 +73,24 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
-		pidFile, _ := p["PIDFile"].(string)
-		s.hasExited = u.sub == "exited" && len(processes) == 0 && (pidFile != "" || p["ExecMainCode"] == killed)
-		s.hidesExit = len(processes) > 0 && pidFile == "" && s.script == ""
+		if pidFile, _ := p["PIDFile"].(string); pidFile != "" && p["Type"] == "forking" {
+			s.hasExited = u.sub == "exited" && !namesLiveProcess(pidFile)
+		} else {
+			s.hasExited = u.sub == "exited" && len(processes) == 0 && p["ExecMainCode"] == killed
+			s.hidesExit = len(processes) > 0 && s.script == ""
+		}
 		return err
 	}
 	return nil
+}
+
+// namesLiveProcess reports whether a PID file names a running process. systemd does not track such a process if it runs in
+// another control group, as it does after "su -".
+func namesLiveProcess(pidFile string) bool {
+	text, _ := os.ReadFile(pidFile) //nolint:gosec // systemd has named the file.
+	line, _, _ := strings.Cut(string(text), "\n")
+	pid, err := strconv.Atoi(strings.TrimSpace(line))
+	return err == nil && pid > 0 && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
 }
 
 // timeSince returns the time that has passed since one of systemd's monotonic timestamps.

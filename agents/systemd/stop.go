@@ -18,7 +18,7 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		return errorResult("stop", err)
 	}
 	if isMissing(u) && isStopped(u) {
-		c.removeDropIn(ctx, name)
+		c.removeDropIn(ctx, name, dropInName)
 		c.changeHold(ctx, name, c.mgr.unhold)
 		return agents.Result{}
 	}
@@ -32,22 +32,21 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	})
-	switch {
-	case u.forgetsFailure && isActive(u) && a.needsStopCommand():
-		// The new drop-in also replaces that of an older release; see the next case.
-		if err := c.installDropIn(ctx, name, dropInText(name)+keepFailure); err != nil {
+	if u.forgetsFailure && isActive(u) && a.needsStopCommand() {
+		if err := c.installDropIn(ctx, name, stopDropInName, stopDropInText); err != nil {
 			c.cfg.Log.Warn("cannot install the drop-in file; a failure of the stop command will not be noticed", "unit", name, "error", err)
 		}
-		defer func() { c.removeDropIn(ctx, name) }()
-	case clusterStopping:
+	}
+	defer func() { c.removeDropIn(ctx, name, stopDropInName) }()
+	if clusterStopping {
 		// Remove the drop-in first to avoid a deadlock. systemd is stopping the cluster's service,
 		// and that service is waiting for this unit to stop. But the drop-in of an older release tells
 		// systemd to stop this unit only after the cluster's service has stopped.
-		c.removeDropIn(ctx, name)()
-	default:
+		c.removeDropIn(ctx, name, dropInName)()
+	} else {
 		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
 		// reload that follows, so do not wait for it.
-		defer func() { c.removeDropIn(ctx, name) }()
+		defer func() { c.removeDropIn(ctx, name, dropInName) }()
 	}
 	var result string
 	c.changeHold(ctx, name, c.mgr.unhold)
@@ -80,7 +79,7 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before se
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
-	if before.script != "" && before.isHalfStarted && len(u.survivors) > 0 {
+	if before.maySurviveIn(u) {
 		return c.undoStart(ctx, before.script)
 	}
 	if u.active == "failed" {

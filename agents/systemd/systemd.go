@@ -215,7 +215,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 		c.cfg.Log.Warn("a stop of this unit can leave child processes running; use KillMode=mixed unless that is intended",
 			"unit", name, "setting", "KillMode="+u.killMode)
 	}
-	if err := c.installDropIn(ctx, name, dropInText(name)); err != nil {
+	if err := c.installDropIn(ctx, name, dropInName, dropInText(name)); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
 	result, err := c.runJob(ctx, verb, name)
@@ -236,7 +236,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 			"systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	if u.service.hidesExit {
-		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; set PIDFile= or remove the setting",
+		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; use Type=forking with PIDFile=, or remove the setting",
 			"unit", name, "setting", "RemainAfterExit=yes")
 	}
 	c.activations.observe(name, u, false)
@@ -258,11 +258,13 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 	case a.StopRequested && c.hasFailedStop(name, u):
 		// The state "failed" alone is not enough, because a successful stop can leave that state too.
 		return failedStopResult(name)
-	// In the next two cases the unit needs a stop, so it must not be reported as stopped.
+	// In the next three cases the unit needs a stop, so it must not be reported as stopped.
 	case awaitsRestart(u):
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
 	case u.leftoverPart != "":
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
+	case c.mayRunHalfStarted(ctx, u):
+		return halfStartedResult(name)
 	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)
 	case isStopped(u):

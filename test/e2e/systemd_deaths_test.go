@@ -78,10 +78,11 @@ func TestDeathOfDaemonOfRemainingUnitIsNoticed(t *testing.T) {
 	}
 	c := clusterWithUnits(t, map[string]string{
 		"named.service":   unit("named", "PIDFile=/run/named.pid"),
+		"helped.service":  unit("helped", "PIDFile=/run/helped.pid\nExecStartPost=/bin/sh -c 'sleep 9999 &'"),
 		"guessed.service": unit("guessed", ""),
 		"unknown.service": unit("unknown", "GuessMainPID=no"),
 	})
-	c.checkDaemonsAreRestarted(t, "TERM", "systemd:named", "systemd:guessed")
+	c.checkDaemonsAreRestarted(t, "TERM", "systemd:named", "systemd:helped", "systemd:guessed")
 	c.crmConfigure(c.Node(1), "primitive unknown systemd:unknown\nlocation at-unknown unknown 100: node1")
 	c.awaitOutput(c.Node(1), "journalctl -u quorate-lrmd -o cat -g daemon.may.not.be.noticed", "unknown.service")
 }

@@ -52,24 +52,38 @@ esac
 	t.Log(c.run(node, "crm_mon", "-1"))
 }
 
-// An init script launches its daemon and waits for it to become ready, which takes too long on node1. The daemon must be
-// gone before the resource starts on node2.
-func TestDaemonOfInitScriptRunsOnceAfterItsStartTimesOut(t *testing.T) {
-	c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": `#!/bin/sh
-case $1 in
+// An init script launches its daemon, but its start does not succeed on node1. The daemon must be gone before the resource
+// starts on node2. A cleanup in maintenance mode makes the cluster rely on a probe.
+func TestDaemonOfInitScriptRunsOnceIfItsStartFails(t *testing.T) {
+	script := debianScript(`case $1 in
 start) setsid sleep 4242 </dev/null >/dev/null 2>&1 & echo $! >/run/db.pid
-	while [ -e /run/db.slow ]; do sleep 1; done ;;
+	while [ -e /run/db.slow ]; do sleep 0.2; done; [ ! -e /run/db.bad ] ;;
 stop) [ -e /run/db.pid ] && kill $(cat /run/db.pid); rm -f /run/db.pid ;;
 status) kill -0 $(cat /run/db.pid) || exit 3 ;;
 esac
-`})
-	c.run(c.Node(1), "touch", "/run/db.slow")
-	c.crmConfigure(c.Node(1), "primitive r0 systemd:db op start timeout=5s op monitor interval=2s\nlocation home r0 100: node1")
-	c.awaitResourceOn("r0", c.Node(2))
-	if records := c.Fence().Records(); len(records) > 0 {
-		t.Fatalf("a node was fenced: %v", records)
-	}
-	if left := c.run(c.Node(1), "sh", "-c", "ps -eo pid,args | grep 'sleep 424[2]' || true"); strings.Contains(left, "sleep") {
-		t.Errorf("the daemon still runs on node1: %s", left)
+`)
+	for _, name := range []string{"systemd timeout", "systemd cleanup", "service timeout", "service cleanup"} {
+		t.Run(name, func(t *testing.T) {
+			c := clusterWithUnits(t, map[string]string{"/etc/init.d/db": script})
+			node := c.Node(1)
+			class, event, _ := strings.Cut(name, " ")
+			c.run(node, "touch", "/run/db.slow", "/run/db.bad")
+			c.crmConfigure(node, "primitive r0 "+class+":db op start timeout=10s op monitor interval=2s\nlocation home r0 100: node1")
+			c.awaitOutput(node, "ls /run", "db.pid")
+			if event == "cleanup" {
+				c.run(node, "sh", "-c", "crm_attribute -n maintenance-mode -v true && rm /run/db.slow")
+				c.awaitOutput(node, "crm_mon -1", "Failed Resource Actions")
+				c.run(node, "crm", "resource", "cleanup", "r0")
+				c.awaitIdle()
+				c.run(node, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
+			}
+			c.awaitResourceOn("r0", c.Node(2))
+			if records := c.Fence().Records(); len(records) > 0 {
+				t.Fatalf("a node was fenced: %v", records)
+			}
+			if left := c.run(node, "sh", "-c", "ps -eo pid,args | grep 'sleep 424[2]' || true"); strings.Contains(left, "sleep") {
+				t.Errorf("the daemon still runs on node1: %s", left)
+			}
+		})
 	}
 }

@@ -119,8 +119,8 @@ func TestStopOfReloadingUnitCausesNoFencing(t *testing.T) {
 
 // A oneshot service must not become active on two nodes when its stop command fails, even if systemd unloads failed units.
 func TestCollectedUnitRunsOnceIfItsStopFails(t *testing.T) {
-	unit := "[Unit]\nCollectMode=inactive-or-failed\n" + addressUnit("oneshot", "/bin/false")
-	if !moveAddressUnit(t, map[string]string{"vip.service": unit}, "true") {
+	const edit = `d=/etc/systemd/system/vip.service.d; mkdir $d; printf '[Unit]\nCollectMode=inactive-or-failed\n' >$d/override.conf`
+	if !moveAddressUnit(t, map[string]string{"vip.service": addressUnit("oneshot", "/bin/false")}, edit+"; systemctl daemon-reload") {
 		t.Error("the node whose stop had failed was not fenced")
 	}
 }
