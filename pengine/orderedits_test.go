@@ -44,8 +44,9 @@ func resourceEdits(kind resourceKind, id string) map[string]func(e *etree.Elemen
 
 // TestOrderHoldsWhileAResourceIsEdited changes the definition of either side of an order while both sides run.
 func TestOrderHoldsWhileAResourceIsEdited(t *testing.T) {
+	interleaved := resourceKind{"interleaved", pairClone("b", pairPrimitive("b1"), "interleave", "true"), "start", "b1"}
 	for _, a := range resourceKinds("a") {
-		for _, b := range resourceKinds("b") {
+		for _, b := range append(resourceKinds("b"), interleaved) {
 			if strings.HasPrefix(a.name, "vm") || strings.HasPrefix(b.name, "vm") {
 				continue
 			}

@@ -13,14 +13,17 @@ import (
 // demoted. Order constraints refer to the pseudo actions of the whole clone or bundle, so the demotion needs those actions too.
 // There are none for a promotion, because they would let the resources that are ordered after a promotion keep running.
 
-// hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance. The result is false for a
-// CIB that comes from Pacemaker, which does not order such a demotion.
-func (r *rsc) hasFormerRole() bool {
+// hasFormerRole reports whether a clone or bundle that is not promotable has a promoted instance.
+func (r *rsc) hasFormerRole() bool { return r.cannotBePromoted() && len(r.promotedParts()) > 0 }
+
+// cannotBePromoted reports whether a clone or bundle is not promotable. For compatibility, the result is false for a CIB that
+// comes from Pacemaker.
+func (r *rsc) cannotBePromoted() bool {
 	clone := r
 	if r.bundle != nil {
 		clone = r.bundle.child
 	}
-	return clone != nil && !clone.Is(status.Promotable) && r.s.c.IsRunByQuorate() && len(r.promotedParts()) > 0
+	return clone != nil && !clone.Is(status.Promotable) && r.s.c.IsRunByQuorate()
 }
 
 // promotedParts returns the children of a group, clone or bundle that are promoted or contain a promoted resource.

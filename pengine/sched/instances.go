@@ -382,7 +382,7 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	current := strings.HasSuffix(first.key, "_stopped_0") || strings.HasSuffix(first.key, "_demoted_0")
 	for _, k := range then.rsc.instances() {
 		f := findPairedInstance(k, first.rsc, status.RoleUnknown, current, "")
-		if f == nil {
+		if f == nil || task == taskPromote && first.rsc.cannotBePromoted() {
 			if !current {
 				ch |= k.orderWithoutPartner(first, then.task, rel)
 			}

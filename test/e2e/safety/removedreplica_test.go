@@ -74,9 +74,13 @@ func TestRemovedReplicaIsTrackedAfterOtherSteps(t *testing.T) {
 
 // A clone stops being promotable. The dependent of its promoted role must stop before the demotion.
 func TestCloneIsDemotedAfterItsDependentIfPromotionIsTurnedOff(t *testing.T) {
-	const steps = "\norder led Mandatory: dbs:promote lead:start|file up.lead.*|sh echo 3 >slow.stop.lead" +
-		"|crm resource meta dbs set promotable false|event demote db|idle"
+	const (
+		change = "|file up.lead.*|sh echo 3 >slow.stop.lead|crm resource meta dbs set promotable false|event demote db|idle"
+		steps  = "\norder led Mandatory: dbs:promote lead:start" + change
+	)
 	runWalkCases(t, map[string]string{
+		"interleaved": walkDatabase + "clone dbs db meta promotable=true\nclone leads lead meta interleave=true clone-max=1\n" +
+			"order led Mandatory: dbs:promote leads:start\ncolocation with inf: leads dbs:Promoted" + change,
 		"primitive":     walkDatabase + "clone dbs db meta promotable=true" + steps,
 		"notifications": walkDatabase + "clone dbs db meta promotable=true notify=true" + steps,
 		"group":         walkDatabase + "group both db\nclone dbs both meta promotable=true" + steps,
