@@ -121,6 +121,17 @@ func (w *world) checkRestart(m *machine, r *resource, instance string) {
 	}
 }
 
+// noteStackStart records that a machine needs unfencing because its daemons start. If no cluster node is running, the
+// record of the remote nodes' unfencing has been lost too.
+func (m *machine) noteStackStart() {
+	m.storage.disturbedAt = m.w.now
+	if m.remote == nil && !slices.ContainsFunc(m.w.nodes, func(o *machine) bool { return o.enabled }) {
+		for _, far := range m.w.remotes {
+			far.storage.disturbedAt = m.w.now
+		}
+	}
+}
+
 // noteMinority records that the members of a new ring, and their remote nodes, must stop their services if the ring has
 // no quorum.
 func (w *world) noteMinority(r *ring) {

@@ -153,9 +153,6 @@ func (w *world) coldStart(l Line) {
 		if left > 0 {
 			return
 		}
-		for _, far := range w.remotes {
-			far.storage.disturbedAt = w.now
-		}
 		first := slices.Index(w.nodes, w.pickNode(l.text("first", "node1")))
 		for i := range w.nodes {
 			var how Line

@@ -150,7 +150,8 @@ func (m *machine) startStack() {
 	if !m.on || m.enabled || m.remote == nil && !m.configured {
 		return
 	}
-	m.enabled, m.storage.disturbedAt = true, m.w.now
+	m.noteStackStart()
+	m.enabled = true
 	for d := range daemons {
 		if m.remote == nil || d == executorDaemon {
 			m.startLater(d, m.w.randomBetween(0, m.w.cfg.startSpread))
