@@ -121,7 +121,7 @@ func (f *fencer) noteCutOff(target string) {
 // or if the DC has rejected a device's report of success.
 func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
-	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) {
+	if e.Action == "on" || at < 0 && !e.Abandoned && !f.HasCutOff(e) && !f.mayCutOffRemote(e.Target) {
 		return
 	}
 	if at >= 0 {
@@ -130,6 +130,14 @@ func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
 	if e.State == fencing.StateFailed || e.Back {
 		f.requireUnfencing(e.Target)
 	}
+}
+
+// mayCutOffRemote reports whether a storage fence agent that has not answered may have cut off a remote node, or may still
+// do so. That happens if the agent's node is lost. Unlike a cluster node, a remote node does not ask the device for its status.
+func (f *fencer) mayCutOffRemote(target string) bool {
+	return f.Root != nil && f.Remote(target) != "" && slices.ContainsFunc(f.Devices(""), func(d fencing.Device) bool {
+		return d.Unfences && f.Fences.MayStillCutOff(f.Now.Mono, d.ID, target)
+	})
 }
 
 // requireUnfencing clears the record that a node was unfenced. The scheduler then unfences the
