@@ -25,7 +25,7 @@ func (c *Core) installMerged(ch choice) {
 	}
 	lost := c.losesChanges(c.sync.states[ch.config], root)
 	sameConfig := document.Equal(document.Child(c.root, "configuration"), document.Child(root, "configuration"))
-	if lost || !sameConfig {
+	if lost || !sameConfig || !operation.HaveSameSettings(c.root, root) {
 		c.failWaiting()
 	}
 	c.adoptRecord(ch)

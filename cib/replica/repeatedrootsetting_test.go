@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/document"
+)
+
+// A node misses a change. During a cold start, an administrator restores the earlier value on that node. The write
+// changes nothing there, and waits for the other replicas. It must not succeed if the merge brings in the changed value.
+func TestWaitingRepetitionOfRootSettingFailsInAMerge(t *testing.T) {
+	withControl(t, "attribute of the root", func(t *testing.T, onRoot bool) {
+		set := func(port int) cib.Request {
+			if onRoot {
+				return cib.Request{Op: cib.OpModify, Data: fmt.Appendf(nil, `<cib remote-clear-port="%d"/>`, port)}
+			}
+			data := fmt.Appendf(nil, `<primitive id="p" class="lsb" type="x" description="%d"/>`, port)
+			return cib.Request{Op: cib.OpModify, Section: "resources", CanCreate: true, Data: data}
+		}
+		w := newRunningCluster(t, 3, nil)
+		outdated := w.nodes[0]
+		w.request(outdated, set(0))
+		w.drain()
+		w.crash(outdated)
+		w.request(w.nodes[1], set(1234))
+		w.drain()
+		w.powerOff()
+		w.start(outdated)
+		w.boot(w.nodes[1])
+		w.drain()
+		outdated.asked[outdated.next+1] = "back"
+		w.request(outdated, set(0))
+		w.drain()
+		w.healAndDrain()
+		if w.safe["back"] && strings.Contains(string(document.Compact(outdated.core.Root())), `"1234"`) {
+			t.Error("the write was acknowledged with quorum, but the value is still 1234")
+		}
+	})
+}
