@@ -21,10 +21,13 @@ import (
 const maxTag = 64
 
 // requestFencing asks the DC to fence a node. If there is no DC, the request is sent after the
-// election.
+// election. An unfencing fails instead, because by then it could undo a later fencing.
 func (b *Book) requestFencing(ev step.Fence) error {
 	if !slices.Contains([]string{"off", "reboot", "on"}, ev.Action) {
 		return fmt.Errorf("%w: unknown fencing action %q; expected off, reboot or on", crmd.ErrInvalid, ev.Action)
+	}
+	if ev.Action == "on" && b.DC == (messaging.MemberID{}) {
+		return crmd.ErrNoDC
 	}
 	req := wire.FenceRequest{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
@@ -51,7 +54,8 @@ func (b *Book) requestFencing(ev step.Fence) error {
 // rebooted since the request was made. The new DC would otherwise reboot the target a second time.
 //
 // DCChanged also fails any pending manual confirmation (stonith_admin --confirm) instead of resending it, because
-// only the administrator knows whether the node is still down.
+// only the administrator knows whether the node is still down. The same goes for an unfencing, whose target may have been
+// cut off since.
 func (b *Book) DCChanged() {
 	for _, target := range slices.Sorted(maps.Keys(b.manuals)) {
 		b.Fenced(fencing.Event{Target: target, Action: "off", Device: "manual_ack"}.Lapsed())
@@ -59,13 +63,18 @@ func (b *Book) DCChanged() {
 	for _, id := range slices.Sorted(maps.Keys(b.fences)) {
 		call := b.fences[id]
 		req := call.req
-		if n := b.Peers.ByName(req.Target); n == nil || req.Action != "reboot" || !b.Record(n).Outlived(call.boot) {
+		var why string
+		switch n := b.Peers.ByName(req.Target); {
+		case req.Action == "on":
+			why = "the DC changed before it answered; check the state of " + req.Target + ", and repeat the command if necessary"
+		case n != nil && req.Action == "reboot" && b.Record(n).Outlived(call.boot):
+			why = req.Target + " has restarted since the request, and no device confirmed the fencing"
+		default:
 			b.Send(&wire.Message{FenceRequest: &req})
 			continue
 		}
 		b.Fenced(fencing.Event{
-			ID: id, Target: req.Target, Action: req.Action, State: fencing.StateFailed, Cause: string(fencing.Withdrawn),
-			Why: req.Target + " has restarted since the request, and no device confirmed the fencing",
+			ID: id, Target: req.Target, Action: req.Action, State: fencing.StateFailed, Cause: string(fencing.Withdrawn), Why: why,
 		})
 	}
 }

@@ -240,6 +240,8 @@ func (f *fencer) startFencing(req fencing.Request) {
 	if n := f.Peers.ByName(req.Target); n != nil {
 		req.BootID = f.Record(n).Boot()
 		req.Target = n.Name // Node names ignore case, but the names of outlets and virtual machines may not.
+	} else if name := f.Remote(req.Target); name != "" {
+		req.Target = name
 	}
 	req.Hint = fencing.Hint(f.Root, req.Target)
 	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levelsFor(req.Action, req.Target), f.eligibleRunners()))

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package safety
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// The stack of node2 starts, but its CIB daemon is late. An administrator on node2 unfences node3 while node3 is a healthy
+// member. Node2 has no DC at that time. Node3 is then lost and cut off, and the CIB daemon starts. The
+// request must not undo the fencing. In the control, the same faults happen, but the command runs on node1.
+func TestUnfencingRequestOnUnjoinedNodeDoesNotUndoLaterFencing(t *testing.T) {
+	withControl(t, func(t *testing.T, faulty bool) {
+		c := portClusterWithLateCIBDaemon(t)
+		client, began, ended := 1, time.Now(), make(chan struct{})
+		if faulty {
+			client = 2
+		}
+		defer func() { <-ended }()
+		go func() {
+			defer close(ended)
+			out, err := c.try(client, "stonith_admin --unfence node3")
+			t.Logf("the command ended after %v: %q, %v", time.Since(began), out, err)
+		}()
+		c.pause(2 * time.Second)
+		c.disconnectNode3()
+		c.awaitText("actions.log", "start node1")
+		c.pause(3 * time.Second)
+		c.startDaemons(2, "cibd")
+		defer func() { t.Log(c.try(1, "crm_mon -1 --fence-history=3")) }()
+		c.checkNode3StaysCutOff("fabric", 8*time.Second)
+	})
+}
+
+// portClusterWithLateCIBDaemon starts five nodes behind a fabric switch, and a service on node3 that takes long to stop.
+// It then restarts the stack of node2 without its CIB daemon.
+func portClusterWithLateCIBDaemon(t *testing.T) *cluster {
+	t.Helper()
+	c := newCluster(t, 5)
+	for n := 1; n <= 5; n++ {
+		c.write(name(n)+"/usr/sbin/fence_port", 0o755, strings.NewReplacer("@DIR@", c.dir, "@ON@", "").Replace(portAgent))
+	}
+	c.start(1)
+	c.awaitOnline(1)
+	c.start(2, 3, 4, 5)
+	c.awaitOnline(1, 2, 3, 4, 5)
+	c.loadConfig(1, `primitive fabric stonith:fence_port params unit=fabric pcmk_host_list="node1 node2 node3 node4 node5" `+
+		"meta provides=unfencing\n"+service+" op stop timeout=120s"+preferNode3+"\nlocation spare svc 50: node1")
+	c.awaitService(3)
+	c.awaitIdle(1)
+	c.stop(2)
+	c.awaitIdle(1)
+	c.write("slow-stop", 0o644, "90")
+	c.write("ports.log", 0o644, "")
+	c.startDaemons(2, "messagingd,lrmd,pengined,transitiond,crmd")
+	c.pause(2 * time.Second)
+	return c
+}
