@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/internal/nodes"
 	"github.com/quorate/quorate/crmd/join"
@@ -394,12 +393,6 @@ func (f *fencer) onFenceManual(msg *wire.FenceManual) {
 		e.State, e.Why = fencing.StateFailed, "the node is not down: it is a member of the cluster"
 	}
 	f.Send(&wire.Message{FenceEvent: &e})
-}
-
-// isConnected reports whether a target is a remote or guest node to which a member has a working connection.
-func (f *fencer) isConnected(target string) bool {
-	name := f.Remote(target)
-	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
 }
 
 // onDeadline handles the expired deadlines of the fencing coordinator.

@@ -41,6 +41,12 @@ func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
 
 const whyUnjoined = "the node has not joined, so its resources are unknown"
 
+// isConnected reports whether a target is a remote or guest node to which a member has a working connection.
+func (f *fencer) isConnected(target string) bool {
+	name := f.Remote(target)
+	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
+}
+
 // whyOldCopyIsUnsafe returns a message about a resource that must stop before its node is unfenced, or "" if there is none.
 func (f *fencer) whyOldCopyIsUnsafe(name, uuid string) string {
 	n := f.Peers.ByName(name)
