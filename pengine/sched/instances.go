@@ -382,7 +382,7 @@ func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actio
 	current := strings.HasSuffix(first.key, "_stopped_0") || strings.HasSuffix(first.key, "_demoted_0")
 	for _, k := range then.rsc.instances() {
 		f := findPairedInstance(k, first.rsc, status.RoleUnknown, current, "")
-		if f == nil || task == taskPromote && first.rsc.cannotBePromoted() {
+		if f == nil {
 			if !current {
 				ch |= k.orderWithoutPartner(first, then.task, rel)
 			}
@@ -445,6 +445,9 @@ func canInterleave(first, then *action) bool {
 	if first.rsc == nil || then.rsc == nil || first.rsc == then.rsc || first.rsc.Variant < status.Clone ||
 		then.rsc.Variant < status.Clone {
 		return false
+	}
+	if (first.task == taskPromote || first.task == taskPromoted) && first.rsc.cannotBePromoted() {
+		return false // No instance has a promotion to wait for, so the clone's unrunnable one must block the order.
 	}
 	r := then.rsc
 	if strings.HasSuffix(then.key, "_stop_0") || strings.HasSuffix(then.key, "_demote_0") {
