@@ -49,30 +49,32 @@ func (c *Class) askScript(ctx context.Context, path string) agents.Result {
 	return c.runDirectly(ctx, path, "status", time.Until(halfway(ctx)), lsb.StatusCode)
 }
 
-// maySurviveIn reports whether the daemon of an init script whose start did not succeed may be among the remaining processes of u.
-func (s service) maySurviveIn(u unit) bool {
-	return s.script != "" && s.isHalfStarted && len(u.survivors) > 0
-}
-
-// mayRunHalfStarted reports whether the failed start of an init script has left processes, and the script does not deny that
-// its service runs.
-func (c *Class) mayRunHalfStarted(ctx context.Context, u unit) bool {
-	if !u.service.maySurviveIn(u) {
+// mayRunHalfStarted reports whether the daemon of an init script runs although its start did not succeed. The argument s
+// describes that start, and u is the unit's present state. The script's status action decides, because the daemon may run in
+// another control group. If the script cannot tell, any remaining process of the unit may be the daemon.
+func (c *Class) mayRunHalfStarted(ctx context.Context, s service, u unit) bool {
+	if s.script == "" || !s.isHalfStarted {
 		return false
 	}
-	r := c.askScript(ctx, u.service.script)
-	return r.Status != agents.StatusDone || r.Exit != agents.NotRunning
+	r := c.askScript(ctx, s.script)
+	return isSuccess(r) || len(u.survivors) > 0 && (r.Status != agents.StatusDone || r.Exit != agents.NotRunning)
 }
 
 func halfStartedResult(name string) agents.Result {
-	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s failed to start, but has left processes running", name)
+	return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s failed to start, but its daemon may be running", name)
 }
 
 // undoStart runs the stop action of an init script whose start has not succeeded. systemd neither runs that action nor kills the
 // processes of such a unit, although the script may have launched its daemon.
-func (c *Class) undoStart(ctx context.Context, path string) agents.Result {
+//
+// If the stop succeeds, undoStart resets the unit's failed state, so that later probes do not suspect the start again.
+func (c *Class) undoStart(ctx context.Context, name, path string) agents.Result {
 	deadline, _ := ctx.Deadline()
-	return c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })
+	r := c.runDirectly(ctx, path, "stop", time.Until(deadline), func(code int) agents.ExitCode { return agents.ExitCode(code) })
+	if isSuccess(r) {
+		_ = c.mgr.resetFailed(ctx, name) // This fails if the unit is no longer loaded.
+	}
+	return r
 }
 
 // runDirectly runs an action of an init script, and keeps the script from passing that action on to systemd.

@@ -49,6 +49,7 @@ type manager interface {
 	// busy reports whether a unit has an unfinished job.
 	busy(ctx context.Context, name string) (bool, error)
 	reload(ctx context.Context) error
+	resetFailed(ctx context.Context, name string) error
 	files(ctx context.Context) ([]string, error)
 	// hold creates the hold unit of an active unit, if it needs one. unhold removes the hold unit, if there is one.
 	hold(ctx context.Context, name string) error
@@ -262,6 +263,14 @@ func (b *bus) reload(ctx context.Context) error {
 		return fmt.Errorf("systemd: reload: %w", conn.wrapIfReplyLost(err))
 	}
 	return nil
+}
+
+func (b *bus) resetFailed(ctx context.Context, name string) error {
+	conn, err := b.get(ctx)
+	if err != nil {
+		return err
+	}
+	return conn.wrapIfReplyLost(conn.ResetFailedUnitContext(ctx, name))
 }
 
 func (b *bus) files(ctx context.Context) ([]string, error) {

@@ -50,7 +50,7 @@ func (c *Class) confirmStatus(ctx context.Context, req agents.Request, name stri
 	var failed agents.Result
 	if isSuccess(r) {
 		failed = c.checkDaemon(ctx, name, u)
-	} else if r.Exit == agents.NotRunning && c.mayRunHalfStarted(ctx, u) {
+	} else if r.Exit == agents.NotRunning && c.mayRunHalfStarted(ctx, u.service, u) {
 		failed = halfStartedResult(name)
 	}
 	if isSuccess(failed) {
@@ -84,8 +84,8 @@ func (c *Class) stopScript(ctx context.Context, req agents.Request, name string,
 	}
 	switch {
 	case err == nil && isSuccess(r) && before.service.isHalfStarted:
-		if u, err := c.mgr.unit(ctx, name); err == nil && before.service.maySurviveIn(u) {
-			r = c.undoStart(ctx, before.service.script)
+		if u, err := c.mgr.unit(ctx, name); err == nil && c.mayRunHalfStarted(ctx, before.service, u) {
+			r = c.undoStart(ctx, name, before.service.script)
 		}
 	case err == nil:
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):

@@ -73,8 +73,9 @@ func (c *connection) readService(ctx context.Context, name string, properties ma
 		processes, err := c.processes(ctx, name)
 		isYoung := len(processes) > 0 && p["MainPID"] == uint32(0) && timeSince(s.activated) < maxSetupTime
 		s.hasYoungProcess, s.hasDaemon = isYoung, showsDaemon(p, len(processes) > 0 && !isYoung)
-		if pidFile, _ := p["PIDFile"].(string); pidFile != "" && p["Type"] == "forking" {
-			s.hasExited = u.sub == "exited" && !namesLiveProcess(pidFile)
+		if pidFile, _ := p["PIDFile"].(string); pidFile != "" {
+			// Only a forking service cannot start with a wrong PID file.
+			s.hasExited = u.sub == "exited" && (len(processes) == 0 || p["Type"] == "forking") && !namesLiveProcess(pidFile)
 		} else {
 			s.hasExited = u.sub == "exited" && len(processes) == 0 && p["ExecMainCode"] == killed
 			s.hidesExit = len(processes) > 0 && s.script == ""

@@ -79,8 +79,8 @@ func (c *Class) checkStopped(ctx context.Context, name, result string, before se
 	if c.hasFailedStop(name, u) {
 		return failedStopResult(name)
 	}
-	if before.maySurviveIn(u) {
-		return c.undoStart(ctx, before.script)
+	if c.mayRunHalfStarted(ctx, before, u) {
+		return c.undoStart(ctx, name, before.script)
 	}
 	if u.active == "failed" {
 		c.cfg.Log.Info("the unit has stopped, but systemd marks it as failed; see systemctl status", "unit", name)

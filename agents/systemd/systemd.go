@@ -236,7 +236,7 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 			"systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	if u.service.hidesExit {
-		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; use Type=forking with PIDFile=, or remove the setting",
+		c.cfg.Log.Warn("the exit of this unit's daemon may not be noticed; set PIDFile= or remove the setting",
 			"unit", name, "setting", "RemainAfterExit=yes")
 	}
 	c.activations.observe(name, u, false)
@@ -263,7 +263,7 @@ func (c *Class) monitor(ctx context.Context, name string) agents.Result {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, and systemd is going to restart it", name)
 	case u.leftoverPart != "":
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s has ended, but its part %s still runs", name, u.leftoverPart)
-	case c.mayRunHalfStarted(ctx, u):
+	case c.mayRunHalfStarted(ctx, u.service, u):
 		return halfStartedResult(name)
 	case isMissing(u) && isStopped(u):
 		return missingUnitResult(name, u)

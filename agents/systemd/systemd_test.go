@@ -55,6 +55,7 @@ func (f *fake) busy(context.Context, string) (bool, error) { return f.leaving, n
 
 func (*fake) hold(context.Context, string) error                 { return nil }
 func (*fake) unhold(context.Context, string) error               { return nil }
+func (*fake) resetFailed(context.Context, string) error          { return nil }
 func (*fake) expedite(context.Context, string) error             { return nil }
 func (*fake) stopJobs(context.Context, string) (jobGraph, error) { return jobGraph{}, nil }
 
