@@ -48,7 +48,7 @@ func TestInterleavedOrderHoldsWithoutPromotion(t *testing.T) {
 							first, then, _ := strings.Cut(actions, "-")
 							p := newOrderedPair(t, clone("a", a)+clone("b", b), first, then, "")
 							p.settle()
-							for _, id := range strings.Split(edited, "") {
+							for id := range strings.SplitSeq(edited, "") {
 								setPair(document.ByID(p.root, "clone", id), "meta_attributes", id+"-meta", "promotable", "false")
 							}
 							switch also {
