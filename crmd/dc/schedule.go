@@ -112,8 +112,12 @@ func (t *transitions) haltTransition(why string) {
 }
 
 // recheck requests the periodic scheduler run. During a transition, it does so only if the scheduler's result may have changed
-// with time, for example because a failure has expired.
+// with time, for example because a failure has expired. A DC that is about to exit leaves that run to its successor, because
+// repeated attempts to reach a remote node could otherwise keep it from exiting.
 func (t *transitions) recheck() {
+	if t.run != nil && t.run.leaves {
+		return
+	}
 	if t.run == nil || !t.recheckBy.IsZero() && !t.Now.Wall.Before(t.recheckBy) {
 		t.schedule("cluster recheck interval passed")
 		return
