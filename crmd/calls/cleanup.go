@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -185,6 +186,23 @@ func primitiveIDs(root *etree.Element, name string) ([]string, error) {
 
 // OnForgotten handles a node's answer to a cleanup or to an injected failure.
 func (b *Book) OnForgotten(f *wire.Forgotten) { b.recordAnswer(f.ID, f.Why) }
+
+// NodeUnusable fails the cleanups that are waiting for a node whose executor or CIB daemon is unusable. Such a node may stay
+// in the cluster indefinitely without answering.
+func (b *Book) NodeUnusable(n *peer.Node, daemons string) {
+	b.failCleanups(n, "these daemons are unusable on "+n.Name+": "+daemons+"; repair them, and repeat the command")
+}
+
+// failCleanups records an error in place of every answer that a node still owes.
+func (b *Book) failCleanups(n *peer.Node, why string) {
+	for _, id := range slices.Sorted(maps.Keys(b.forgets)) {
+		for _, mid := range slices.Sorted(maps.Keys(b.forgets[id].waiting)) {
+			if b.forgets[id] != nil && b.forgets[id].waiting[mid] == n.ID {
+				b.recordAnswer(mid, why)
+			}
+		}
+	}
+}
 
 func (b *Book) recordAnswer(mid, why string) {
 	id := b.byID[mid]

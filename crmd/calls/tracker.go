@@ -140,11 +140,5 @@ func (b *Book) NodeGone(n *peer.Node) {
 			b.reply(call.token, fmt.Errorf("%w: %s left the cluster", crmd.ErrNoNode, n.Name))
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(b.forgets)) {
-		for _, mid := range slices.Sorted(maps.Keys(b.forgets[id].waiting)) {
-			if b.forgets[id] != nil && b.forgets[id].waiting[mid] == n.ID {
-				b.recordAnswer(mid, n.Name+" left the cluster")
-			}
-		}
-	}
+	b.failCleanups(n, n.Name+" left the cluster")
 }

@@ -127,10 +127,7 @@ func (c *Core) observeDaemons(ev step.Event) {
 		of[step.TransitionDaemon].Failed(now)
 	case step.Message:
 		if ev.Msg.Outage != nil {
-			c.daemons.peers[ev.From.Node] = peerOutage{ev.Msg.Outage.Daemons, now}
-			if n := c.view.Peers.ByMember(ev.From); n != nil {
-				c.view.Record(n).VitalOutage = hasVitalOutage(ev.Msg.Outage.Daemons)
-			}
+			c.notePeerOutage(ev.From, ev.Msg.Outage.Daemons)
 		}
 		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.daemonsInStatus() == "" {
 			return
@@ -141,6 +138,19 @@ func (c *Core) observeDaemons(ev step.Event) {
 		return
 	}
 	c.setDaemonTimer()
+}
+
+// notePeerOutage records a member's report of its unusable daemons.
+func (c *Core) notePeerOutage(from messaging.MemberID, daemons string) {
+	c.daemons.peers[from.Node] = peerOutage{daemons, c.view.Now.Mono}
+	n := c.view.Peers.ByMember(from)
+	if n == nil {
+		return
+	}
+	c.view.Record(n).VitalOutage = hasVitalOutage(daemons)
+	if hasVitalOutage(daemons) {
+		c.calls.NodeUnusable(n, daemons)
+	}
 }
 
 // observeRun records the result of a scheduler run. Consecutive failures are one outage,

@@ -21,7 +21,8 @@ func (l *Node) ReportManagement(n *peer.Node, held []wire.HeldResource) {
 		return
 	}
 	unmanaged := l.findUnmanaged(c, n.UUID(), n.Name, held)
-	m := &wire.Management{To: n.Member, Maintenance: l.isInMaintenance(c, n.UUID(), n.Name), Fencing: l.Options.Bool("stonith-enabled")}
+	m := l.managementOf(c, n.UUID(), n.Name)
+	m.To = n.Member
 	for _, r := range held {
 		if unmanaged[r.ID] {
 			m.Unmanaged = append(m.Unmanaged, r.ID)
@@ -43,13 +44,26 @@ func (l *Node) OnManagement(from messaging.MemberID, m *wire.Management) {
 // ForgetManagement discards the DC's report. Call it when this node can read the CIB again.
 func (l *Node) ForgetManagement() { l.management = nil }
 
-// withdrawalSettings returns whether this node is in maintenance and whether fencing is enabled.
-func (l *Node) withdrawalSettings() (maintenance, fencing bool) {
-	if m := l.management; m != nil {
-		return m.Maintenance, m.Fencing
+// withdrawalSettings returns the settings that decide how this node withdraws. The DC's report takes precedence over this
+// node's copy of the CIB.
+func (l *Node) withdrawalSettings() *wire.Management {
+	if l.management != nil {
+		return l.management
 	}
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
-	return err == nil && l.isInMaintenance(c, l.uuid, l.name), l.Options.Bool("stonith-enabled")
+	if err != nil {
+		return &wire.Management{Fencing: l.Options.Bool("stonith-enabled")}
+	}
+	return l.managementOf(c, l.uuid, l.name)
+}
+
+// managementOf returns a report for the given node that does not list any resources yet.
+func (l *Node) managementOf(c *status.Cluster, uuid, name string) *wire.Management {
+	return &wire.Management{
+		AnyUnmanaged: l.mayHaveUnmanaged(),
+		Maintenance:  l.isInMaintenance(c, uuid, name),
+		Fencing:      l.Options.Bool("stonith-enabled"),
+	}
 }
 
 // noteManaged records in the history which of the given resources the cluster is in control of; see

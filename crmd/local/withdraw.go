@@ -24,27 +24,32 @@ var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because
 // A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
 // If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
 // whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
+//
+// An idle node also stays while any resource is unmanaged. An administrator may have started that resource here, and
+// a refresh would succeed without finding it if the node had left.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
 	err := fmt.Errorf("%w: %s", errWithdrawn, daemons)
-	maintenance, fencing := l.withdrawalSettings()
+	settings := l.withdrawalSettings()
 	// If the CIB still shows an active resource here, the other nodes will have to fence this node, even if the
 	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog or the SBD watcher
 	// that the fencing relies on.
-	needsReset := fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
+	needsReset := settings.Fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
 	if !l.mayHoldResources() && !needsReset {
-		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
-		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
+		if !settings.AnyUnmanaged {
+			l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
+			l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
+		}
 		return false
 	}
 	l.findExemptions()
 	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
 	case onlyUnmanaged && l.withdrawing:
 		l.DropOut(daemons) // The node has stopped its managed resources, and others must recover them.
-	case onlyUnmanaged, maintenance:
-	case fencing:
+	case onlyUnmanaged, settings.Maintenance:
+	case settings.Fencing:
 		return true
 	case !canStop:
 		l.Log(step.Error, "cannot stop resources, and fencing is disabled; other nodes will start them although they may still run here",

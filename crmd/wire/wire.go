@@ -98,6 +98,7 @@ type HeldResource struct {
 type Management struct {
 	To                 messaging.MemberID
 	Managed, Unmanaged []string
+	AnyUnmanaged       bool // some resource in the cluster may be unmanaged
 	Maintenance        bool // the cluster or the node is in maintenance
 	Fencing            bool // the value of stonith-enabled
 }

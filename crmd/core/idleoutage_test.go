@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// forEachIdleOutage runs a test for each daemon without which a node cannot probe, and for each way to make r0
+// unmanaged. Node3 runs no resources. The function fail makes its daemon unusable.
+func forEachIdleOutage(t *testing.T, test func(c *cluster, fail func(), setManaged func(bool))) {
+	settings := map[string]func(c *cluster, managed bool){
+		"is-managed":       func(c *cluster, managed bool) { c.setMeta("r0", "is-managed", fmt.Sprint(managed)) },
+		"maintenance-mode": func(c *cluster, managed bool) { c.nodes[0].changeOption("maintenance-mode", fmt.Sprint(!managed)) },
+		"node maintenance": func(c *cluster, managed bool) { c.setAttr("node1", "maintenance", fmt.Sprint(!managed)) },
+	}
+	for daemon, lost := range map[string]step.Event{"cibd": step.CIBLost{}, "lrmd": step.LRMLost{}} {
+		for name, set := range settings {
+			t.Run(daemon+"/"+name, func(t *testing.T) {
+				c := clusterWithResourcesOnNode1(t, fencedConfig())
+				c.modify("constraints", `<rsc_location id="no-device" rsc-pattern=".*" node="node3" score="-1"/>`)
+				c.runFor(10 * time.Second)
+				test(c, func() { c.nodes[2].handleEvent(lost) }, func(managed bool) { set(c, managed) })
+			})
+		}
+	}
+}
+
+// An administrator relies on a refresh to find a service that was started by hand. The refresh must therefore fail if
+// node3 cannot probe, and must not succeed merely because node3 has left as an idle node.
+func TestRefreshFailsIfANodeThatMayRunAnUnmanagedServiceCannotProbe(t *testing.T) {
+	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
+		setManaged(false)
+		c.runFor(5 * time.Second)
+		c.moveByHand("r0", c.nodes[0], c.nodes[2])
+		fail()
+		c.runFor(time.Minute)
+		refresh := cleanupOf("r0")
+		c.nodes[0].handleEvent(refresh)
+		c.runFor(10 * time.Second)
+		if err := c.nodes[0].replies[refresh.Token]; err == nil || !strings.Contains(err.Error(), "node3") {
+			c.fatalf("the refresh returned %v, want an error that names node3", err)
+		}
+		if len(c.fenced) > 0 {
+			c.fatalf("fenced: %v", c.fenced)
+		}
+	})
+}
+
+func TestIdleNodeWithAFailedDaemonLeavesWhenAllResourcesAreManagedAgain(t *testing.T) {
+	forEachIdleOutage(t, func(c *cluster, fail func(), setManaged func(bool)) {
+		fail()
+		c.runFor(time.Second)
+		setManaged(false)
+		if c.runFor(time.Minute); !c.nodes[2].crm {
+			c.fatalf("node3 has left while r0 is unmanaged")
+		}
+		setManaged(true)
+		c.waitFor("the departure of node3", 10*time.Second, func() bool { return !c.nodes[2].crm })
+		if len(c.fenced) > 0 {
+			c.fatalf("fenced: %v", c.fenced)
+		}
+	})
+}
