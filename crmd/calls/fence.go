@@ -20,6 +20,9 @@ import (
 // maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
+// errAwaitDC rejects a request that must not wait for the election, because the target's state may change meanwhile.
+var errAwaitDC = fmt.Errorf("%w: wait until crm_mon shows a DC, check the state of the node, and repeat the command", crmd.ErrNoDC)
+
 // requestFencing asks the DC to fence a node. If there is no DC, the request is sent after the
 // election. An unfencing fails instead, because by then it could undo a later fencing.
 func (b *Book) requestFencing(ev step.Fence) error {
@@ -27,7 +30,7 @@ func (b *Book) requestFencing(ev step.Fence) error {
 		return fmt.Errorf("%w: unknown fencing action %q; expected off, reboot or on", crmd.ErrInvalid, ev.Action)
 	}
 	if ev.Action == "on" && b.DC == (messaging.MemberID{}) {
-		return crmd.ErrNoDC
+		return errAwaitDC
 	}
 	req := wire.FenceRequest{
 		ID: b.Cfg.NewID(), Target: ev.Node, Action: ev.Action, Client: "stonith_admin", Origin: b.Cfg.Name,
@@ -82,7 +85,7 @@ func (b *Book) DCChanged() {
 // confirmFenced sends the DC an operator's confirmation that a node is down.
 func (b *Book) confirmFenced(ev step.ConfirmFenced) error {
 	if b.DC == (messaging.MemberID{}) {
-		return crmd.ErrNoDC
+		return errAwaitDC
 	}
 	key := strings.ToLower(ev.Node)
 	b.manuals[key] = append(b.manuals[key], ev.Token)
