@@ -46,6 +46,7 @@ type sbdState struct {
 	addressed         bool          // some fence device can send a poison pill to this node
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
 	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
+	lastOutOfRisk     time.Duration // the last time at which all such orders were known to have ended
 	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	pills             []sentPill
 }
@@ -146,10 +147,24 @@ func (l *Node) vouchTick() {
 
 // isSafeFromFencing reports whether it is certain that no device is fencing this node.
 func (l *Node) isSafeFromFencing() bool {
-	m := &l.mailbox
 	l.notePartitionRisk()
+	l.noteEndOfPartitionRisk()
 	return !l.fenced && !l.hasPendingFencing() && l.hasLeaseYoungerThan(maxQuorumProofAge) &&
-		l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
+		l.Now.Mono > l.mailbox.fencingUntil && l.haveMissedOrdersEnded()
+}
+
+// haveMissedOrdersEnded reports whether the fencing orders that this node may have missed have all timed out.
+func (l *Node) haveMissedOrdersEnded() bool {
+	m := &l.mailbox
+	return m.lastOutOfRisk > m.lastPartitionRisk || l.Now.Mono > m.lastPartitionRisk+m.longest
+}
+
+// noteEndOfPartitionRisk records that the missed orders have ended, so that a later increase of the timeouts does not
+// apply to them. The CIB must be current, because the other partition may have increased the timeouts.
+func (l *Node) noteEndOfPartitionRisk() {
+	if m := &l.mailbox; m.wanted && l.haveMissedOrdersEnded() && !l.Stale && !l.mayLackWrites() {
+		m.lastOutOfRisk = l.Now.Mono
+	}
 }
 
 // hasPendingFencing reports whether the fencing history has an unfinished fencing of this node. Watching for the DC's
