@@ -101,8 +101,9 @@ func (s *scheduler) keepPrerequisitesOfBlocked() {
 	}
 }
 
-// rolesThatCannotEnd returns the stops and demotions that cannot run. There are three possible reasons: the primitive
-// is blocked, its node is unreachable, or an earlier scheduling round found the action to be unsafe.
+// rolesThatCannotEnd returns the stops and demotions that cannot run. There are four possible reasons: the primitive
+// is blocked, its node is unreachable, an asymmetrical order blocks the action, or an earlier scheduling round found the
+// action to be unsafe.
 //
 // A primitive on an unreachable node normally keeps its prerequisites running, but there are two exceptions. The
 // first is a partition that must stop its resources for lack of quorum. Nearly every clone then has an unreachable
@@ -129,8 +130,27 @@ func (s *scheduler) rolesThatCannotEnd() *roleHolds {
 		if withheld || outOfReach && !anyYieldsTicket(needs.of(a.rsc)) {
 			h.add(a.rsc, a.task, a)
 		}
+		h.add(a.rsc, a.task, a.asymmetricalBlocker())
 	}
 	return h
+}
+
+// asymmetricalBlocker returns the unrunnable action that an asymmetrical order places before a required stop or demotion of
+// a primitive. The order may name the primitive's group, clone or bundle. The result is nil if there is no such action.
+func (a *action) asymmetricalBlocker() *action {
+	if !endsRole(a.task) || a.is(optional) || a.is(runnable) || !a.rsc.isVariant(status.Primitive) {
+		return nil
+	}
+	for r := a.rsc; r != nil; r = r.parent {
+		for _, then := range r.findTask(a.task, nil, false) {
+			for _, in := range then.before {
+				if in.rel.is(relAsymmetric) && !in.action.is(runnable) && !in.action.isAlreadyEnded() {
+					return in.action
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // isOutOfReach reports whether the action is a required stop or demotion on an unreachable cluster node. A node is
@@ -242,19 +262,21 @@ func bundleHost(n *node) *node {
 }
 
 // enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there
-// were any.
+// were any. If the primitive was to be demoted, no other instance may be promoted.
 func (held heldRole) enforce(cause *action) (changed bool) {
 	r := held.rsc
 	if r == cause.rsc {
 		return false
 	}
 	for _, a := range r.findTask(held.task, nil, false) {
-		if !a.interruptsUnlessBlocked() || a.is(pseudo) {
+		if a.is(pseudo) {
 			continue
 		}
-		a.block(cause)
-		changed = true
-		if held.task == taskDemote {
+		if a.interruptsUnlessBlocked() {
+			a.block(cause)
+			changed = true
+		}
+		if held.task == taskDemote && !a.is(optional) {
 			r.top().blockNewPromotions(a)
 		}
 	}

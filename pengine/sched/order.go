@@ -4,6 +4,8 @@
 package sched
 
 import (
+	"strings"
+
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
@@ -145,10 +147,10 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	if least := first.minRunnableInstances(e); least > 0 {
 		s.orderAfterMinInstances(document.ID(e), first, firstTask, then, thenTask, rel, least)
 	} else {
-		orderTasks(first, firstTask, then, thenTask, rel)
+		orderByConstraint(first, firstTask, then, thenTask, rel)
 	}
 	if sym == symmetricOrder && inverse[firstTask] != "" && inverse[thenTask] != "" {
-		orderTasks(then, inverse[thenTask], first, inverse[firstTask],
+		orderByConstraint(then, inverse[thenTask], first, inverse[firstTask],
 			orderRelation(kind, inverse[firstTask], inverseOrder))
 	}
 }
@@ -186,6 +188,23 @@ func (s *scheduler) orderAfterMinInstances(
 	})
 }
 
+// orderSetMembers orders two resources that a constraint lists in its resource sets. Unlike Pacemaker, it respects the clone-min
+// of the first resource, as an order without sets does.
+func (s *scheduler) orderSetMembers(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
+	if first == then || !first.needsMinimumFor(firstTask, rel) {
+		orderByConstraint(first, firstTask, then, thenTask, rel)
+		return
+	}
+	id := strings.Join([]string{first.ID, firstTask, then.ID, thenTask}, ":")
+	s.orderAfterMinInstances(id, first, firstTask, then, thenTask, rel, first.cloneMin())
+}
+
+// needsMinimumFor reports whether the clone-min of a set's member applies to an order after one of its tasks.
+func (r *rsc) needsMinimumFor(task string, rel relation) bool {
+	return r.cloneMin() > 0 && (task == taskStart || task == taskPromote) &&
+		rel&(relUnrunnableFirstBlocks|relAsymmetric) != 0 && r.s.c.IsRunByQuorate()
+}
+
 // orderSet orders the members of a resource set.
 func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited optionalAttr) bool {
 	kind := parent
@@ -215,7 +234,7 @@ func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt
 				s.addOrdering(ordering{first: r, firstKey: r.key(task), then: then, thenKey: then.key(task), rel: rel})
 			}
 		} else if sequential && i > 0 {
-			orderTasks(list[i-1], task, r, task, rel)
+			s.orderSetMembers(list[i-1], task, r, task, rel)
 		}
 	}
 	if sym == asymmetricOrder || !sequential {
@@ -224,7 +243,7 @@ func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt
 	task = inverse[task]
 	rel = orderRelation(kind, task, inverseOrder)
 	for i := 1; i < len(list); i++ {
-		orderTasks(list[i], task, list[i-1], task, rel)
+		orderByConstraint(list[i], task, list[i-1], task, rel)
 	}
 	return true
 }
@@ -260,6 +279,10 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 		any := s.pseudoAction("one-or-more:" + document.ID(set1))
 		any.minRunnable = 1
 		for _, r := range list1 {
+			if r.needsMinimumFor(task1, rel) && r.cloneMin() > 1 {
+				s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" ignores the clone-min of "+r.ID+
+					", because its set has require-all=false")
+			}
 			s.addOrdering(ordering{
 				first:      r,
 				firstKey:   r.key(task1),
@@ -290,7 +313,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 	}
 	for _, a := range list1 {
 		for _, b := range list2 {
-			orderTasks(a, task1, b, task2, rel)
+			s.orderSetMembers(a, task1, b, task2, rel)
 		}
 	}
 	return true

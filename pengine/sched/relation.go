@@ -535,6 +535,9 @@ func updateAsymmetric(first, then *action) {
 		if role == status.RoleStopped && then.task == taskStop {
 			return
 		}
+		if (then.task == taskStop || then.task == taskDemote) && then.rsc.s.c.IsRunByQuorate() {
+			return // Nothing asks for the action. It is blocked when a later update makes it required.
+		}
 		on := then.rsc.ActiveOn
 		if role >= status.RoleStarted && then.task == taskStart && len(on) == 1 && on[0] == then.node {
 			return

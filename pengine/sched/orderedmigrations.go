@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import "github.com/quorate/quorate/pengine/status"
+
+// This file applies order constraints to live migrations in the cases that Pacemaker leaves out. A migration ends the
+// resource on one node and activates it on another, so it must wait for everything that the stop or the start waits for.
+// The cases that Pacemaker has too are in [scheduler.orderMigrations].
+
+// orderByConstraint orders two tasks because of an order constraint, including the live migrations of the second resource.
+func orderByConstraint(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
+	orderTasks(first, firstTask, then, thenTask, rel)
+	isRelated := first == then || first.hasAncestor(then) || then.hasAncestor(first)
+	if rel&relMandatory == 0 || isRelated || !first.s.c.IsRunByQuorate() {
+		return
+	}
+	firstEnds := firstTask == taskStop || firstTask == taskDemote
+	for _, m := range then.migratingPrimitives() {
+		switch {
+		case firstEnds && thenTask == taskStart, !firstEnds && thenTask == taskStop:
+			m.migrateAfter(first, firstTask)
+		case firstEnds && thenTask == taskStop && m != then:
+			m.migrateAfterDependent(first, firstTask)
+		}
+	}
+}
+
+// migratingPrimitives returns the primitives of a resource that may migrate live. It omits remote connections, because their
+// migration does not move a service, and the parts of a bundle.
+func (r *rsc) migratingPrimitives() []*rsc {
+	var list []*rsc
+	for _, p := range r.primitives() {
+		if p.Is(status.Migratable) && !p.Is(status.IsConnection) && !p.InBundle() {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// migrateAfter makes the migration of a primitive wait for a task of another resource.
+func (r *rsc) migrateAfter(first *rsc, task string) {
+	orderTasks(first, task, r, taskMigrateTo, relOrdered)
+	if task != taskStop {
+		return
+	}
+	// The graph omits a plain ordering after the stop of a resource that migrates itself.
+	for _, p := range first.migratingPrimitives() {
+		orderTasks(p, taskMigrateFrom, r, taskMigrateTo, relOrdered)
+	}
+}
+
+// migrateAfterDependent makes the migration of a group member or clone instance wait until a dependent resource has stopped or
+// been demoted. Any part of the dependent resource that migrates too is not awaited, because it follows its prerequisite.
+func (r *rsc) migrateAfterDependent(dependent *rsc, task string) {
+	parts := []*rsc{dependent}
+	if task == taskStop && len(dependent.migratingPrimitives()) > 0 {
+		parts = dependent.primitives()
+	}
+	for _, p := range parts {
+		orderMigrationsOf(p, task, r, taskStop)
+	}
+}
