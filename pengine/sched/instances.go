@@ -216,6 +216,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, limit, perNode
 			done++
 		}
 	}
+	done += collective.keepUnevenInstances(perNode, limit-done)
 	for _, k := range list {
 		if !k.has(unassigned) {
 			continue
