@@ -10,7 +10,6 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/crmd/peer"
 	"github.com/quorate/quorate/internal/activelist"
 )
 
@@ -19,22 +18,22 @@ import (
 // arrivalsOn returns the resources that a migration may bring, or may have brought, to a node that has just been cut
 // off. Call it before the node's history is erased. An entry from an earlier fencing is dropped if the node has probed
 // that resource since, because the node's executor then knows whether the resource is active.
-func (s *nodeStates) arrivalsOn(n *peer.Node) []string {
-	state := s.NodeState(n.UUID())
+func (s *nodeStates) arrivalsOn(uuid, name string) []string {
+	state := s.NodeState(uuid)
 	ids := slices.DeleteFunc(strings.Fields(document.Get(state, activelist.ArrivalsAttr)), func(id string) bool {
-		return s.HistoryOf(n.UUID(), id) != nil
+		return s.HistoryOf(uuid, id) != nil
 	})
 	for _, e := range activelist.Parse(document.Get(document.Child(state, "lrm"), activelist.Attr)) {
-		if s.expectsArrival(n.UUID(), e.ID) {
+		if s.expectsArrival(uuid, e.ID) {
 			ids = append(ids, e.ID)
 		}
 	}
 	for _, o := range s.MigrationOrders {
-		if strings.EqualFold(o.Target, n.Name) && !o.Arrived {
+		if strings.EqualFold(o.Target, name) && !o.Arrived {
 			ids = append(ids, o.Resource)
 		}
 	}
-	ids = append(ids, s.MigrationsTo(n.UUID())...)
+	ids = append(ids, s.MigrationsTo(uuid)...)
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }

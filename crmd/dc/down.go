@@ -23,7 +23,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 		"crm-debug-origin", "send_stonith_update", "join", "down", "expected", "down")
 	if s.Record(n).AwaitsUnfencing {
 		document.Set(e, nodes.CutOffAttr, "true")
-		s.setArrivals(e, s.arrivalsOn(n))
+		s.setArrivals(e, s.arrivalsOn(n.UUID(), n.Name))
 	}
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
@@ -100,8 +100,11 @@ func (s *nodeStates) clearCutOff(n *peer.Node) {
 
 // markRemoteDown records in the CIB that a remote or guest node is down and runs no resources.
 func (s *nodeStates) markRemoteDown(name string, then func(error)) {
-	s.writer.writeStatus("fencing of "+name,
-		view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
+	e := view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10))
+	if s.DefinesRemote(name) && s.hasUnfencingDevice() {
+		s.setArrivals(e, s.arrivalsOn(name, name))
+	}
+	s.writer.writeStatus("fencing of "+name, e)
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
 	s.onMigrationSourceFenced(name)
 	s.writer.eraseHistory(name, then)

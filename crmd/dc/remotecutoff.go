@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 	"github.com/quorate/quorate/crmd/step"
 	"github.com/quorate/quorate/crmd/view"
+	"github.com/quorate/quorate/internal/activelist"
 )
 
 // A remote node that was fenced from storage keeps its services running, and cannot stop them by itself. The status
@@ -30,10 +31,18 @@ func (s *nodeStates) syncRemoteCutOff(name string) {
 		if isConnected && fencedAt == "0" && (isUnfenced || staleResource(s.Cluster, name, name, true) == "") {
 			path := fmt.Sprintf("/configuration/nodes/node[@id='%s']/*/nvpair[@name='%s']", xpathSafe(name), view.RemoteCutOffAttr)
 			s.writer.removeEntries("unfencing of "+name, path, func(cib.Version, error) {})
+			if document.Get(state, activelist.ArrivalsAttr) != "" {
+				s.writer.writeStatus("unfencing of "+name, view.RemoteState(name, activelist.ArrivalsAttr, ""))
+			}
 		}
 	case isConnected || fencedAt == "" || fencedAt == "0":
-	case slices.ContainsFunc(s.Devices(""), func(d fencing.Device) bool { return d.Unfences }):
+	case s.hasUnfencingDevice():
 		s.Log(step.Info, "recording in the nodes section of the CIB that a fenced remote node may still run resources", "node", name)
 		s.writer.write("fencing of "+name, s.RemoteCutOffUpdate(name))
 	}
+}
+
+// hasUnfencingDevice reports whether any fence device may leave its target running and only cut it off from its storage.
+func (s *nodeStates) hasUnfencingDevice() bool {
+	return slices.ContainsFunc(s.Devices(""), func(d fencing.Device) bool { return d.Unfences })
 }

@@ -5,9 +5,11 @@ package local
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/internal/activelist"
 	"github.com/quorate/quorate/lrmd"
 	"github.com/quorate/quorate/pengine/status"
 )
@@ -44,6 +46,16 @@ func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 		rsc := c.FindResource(id, status.MatchExact)
 		return rsc == nil || len(rsc.ActiveOn) == 0 || slices.Contains(rsc.ActiveOn, n)
 	})
+}
+
+// doubtArrivals discards the history of the resources that were migrating to a remote node when it was cut off, so that they
+// are probed before it is unfenced. Its executor reports them as stopped, because it has run no part of the migration.
+func (l *Node) doubtArrivals(r *remote) {
+	for id := range strings.FieldsSeq(document.Get(l.NodeState(r.name), activelist.ArrivalsAttr)) {
+		if !r.isActive(id) {
+			r.history.Forget(id)
+		}
+	}
 }
 
 // isFullyPromotedElsewhere reports whether the clone of an instance has as many promoted instances on other nodes than

@@ -88,7 +88,7 @@ func (s *scheduler) isCutOff(n *node) bool {
 // comes first. If the resource may still be active on the node, the probe comes first, because its result
 // decides whether unfencing is safe.
 func (r *rsc) orderProbeAndUnfencing(n *node, probe *action) {
-	if n.Remote || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) {
+	if n.IsGuest() || isUnfenced(n) || !r.Is(status.NeedsUnfencing) || !r.isReportedBy(n) {
 		r.orderAfterUnfencing(n, probe, relOrdered)
 		return
 	}

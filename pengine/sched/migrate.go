@@ -145,6 +145,9 @@ func (r *rsc) createMigrationActions(current *node) {
 		to.set(migratable)
 		to.needs = start.needs
 		last = taskMigrateTo
+		if r.s.c.IsRunByQuorate() && !r.Is(status.IsConnection) {
+			r.orderAfterUnfencing(r.node(), to, relOrdered) // The start, which waits too, is only a pseudo action.
+		}
 	} else {
 		from.needs = start.needs
 	}

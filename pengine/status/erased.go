@@ -32,10 +32,10 @@ func (c *Cluster) unpackActiveList(n *Node, state *etree.Element) {
 }
 
 // unpackArrivals marks the resources that may have migrated to a node after it was cut off; see
-// [activelist.ArrivalsAttr]. They are probed before the node is unfenced.
+// [activelist.ArrivalsAttr]. They are probed before the node is unfenced. Call it only for a node that is online.
 func (c *Cluster) unpackArrivals(n *Node, state *etree.Element) {
 	for id := range strings.FieldsSeq(document.Get(state, activelist.ArrivalsAttr)) {
-		if n.Online && !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
+		if !c.hasResult(n, id) && c.isProbedOn(id, n) && !slices.Contains(n.Unprobed, id) {
 			n.Unprobed = append(n.Unprobed, id)
 		}
 	}

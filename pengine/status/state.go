@@ -145,6 +145,9 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 				c.unpackActiveList(n, e)
 			}
 		}
+		if connected {
+			c.unpackArrivals(n, e)
+		}
 		isInUse := !n.RemoteFenced && (connected || len(n.Unprobed) > 0)
 		n.RemoteInUse = n.RemoteTracked && isInUse
 		n.isKnownIdle = document.Get(e, "absent") != "" && !isInUse
@@ -158,7 +161,9 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	n.Unclean = false
 	n.Seen = true
 	c.determineOnline(e, n)
-	c.unpackArrivals(n, e)
+	if n.Online {
+		c.unpackArrivals(n, e)
+	}
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence && document.Get(e, JoinedWithoutQuorumAttr) != "true" {
 		if n.Shutdown && c.IsRunByQuorate() {
 			c.departing = append(c.departing, n)
