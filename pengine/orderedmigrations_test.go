@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
@@ -138,5 +139,38 @@ func TestNoInstanceIsPromotedWhileAnOrderBlocksTheDemotion(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// A failed demotion leaves the instance promoted until it has stopped.
+func TestNoInstanceIsPromotedWhileAnOrderBlocksTheStopAfterAFailedDemotion(t *testing.T) {
+	for kind, instance := range map[string]string{"primitive": pairPrimitive("b1"), "group": pairGroup("bg", "b")} {
+		t.Run(kind, func(t *testing.T) {
+			p := newOrderedPair(t, pairPrimitive("a")+pairClone("b", instance, "promotable", "true"), "start", "start", "")
+			p.settle()
+			p.replaceOrder(asymmetricalOrder("start", "stop"))
+			p.disableFirst()
+			p.ban("b")
+			if err := injectEvents(p.root, simulate.Injections{Ops: []string{"b1_demote_0@node1=1"}}); err != nil {
+				t.Fatal(err)
+			}
+			if w := p.migrateAsEarlyAsPossible(); w.took("b1.*_promote_0 node") {
+				t.Errorf("a second instance is promoted:\n%s", strings.Join(w.trace, "\n"))
+			}
+		})
+	}
+}
+
+func TestMembersOfAClonedGroupRestartInsteadOfMigrating(t *testing.T) {
+	b := pairClone("b", pairGroup("bg", "b", "allow-migrate", "true"), "clone-max", "1")
+	p := newOrderedPair(t, pairPrimitive("a")+b, "start", "start", "")
+	p.settle()
+	p.ban("b")
+	w := p.transition()
+	if w.took("migrate_to") || !w.took("b2.*_start_0 node") {
+		t.Errorf("the group has not restarted:\n%s", strings.Join(w.trace, "\n"))
+	}
+	if !strings.Contains(strings.Join(w.c.Warnings, "\n"), "ignoring allow-migrate for b1") {
+		t.Errorf("the warnings do not name the setting: %q", w.c.Warnings)
 	}
 }

@@ -262,7 +262,7 @@ func bundleHost(n *node) *node {
 }
 
 // enforce marks the primitive's scheduled stops or demotions as unrunnable, and reports whether there
-// were any. If the primitive was to be demoted, no other instance may be promoted.
+// were any. If the action was to end the promoted role, no other instance may be promoted.
 func (held heldRole) enforce(cause *action) (changed bool) {
 	r := held.rsc
 	if r == cause.rsc {
@@ -276,7 +276,7 @@ func (held heldRole) enforce(cause *action) (changed bool) {
 			a.block(cause)
 			changed = true
 		}
-		if held.task == taskDemote && !a.is(optional) {
+		if (held.task == taskDemote || r.Is(status.DemoteFailed)) && !a.is(optional) {
 			r.top().blockNewPromotions(a)
 		}
 	}

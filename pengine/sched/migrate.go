@@ -20,9 +20,20 @@ func (r *rsc) canMigrate(current *node) bool {
 	if r.Role == status.RolePromoted && r.s.c.IsRunByQuorate() {
 		return false // The instance would arrive promoted, but the history of a migration does not record a role.
 	}
+	if r.Is(status.Migratable) && r.isInClonedGroup() && r.s.c.IsRunByQuorate() {
+		// An interrupted migration would split the group's instance across two nodes, and its members would lose their order.
+		r.s.c.Warnings = appendNew(r.s.c.Warnings, "ignoring allow-migrate for "+r.XMLID()+
+			", because the members of a cloned group are stopped and started instead")
+		return false
+	}
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node()) &&
 		!slices.Contains(r.s.noMigration, r.ID)
+}
+
+// isInClonedGroup reports whether a primitive shares a cloned group with other members.
+func (r *rsc) isInClonedGroup() bool {
+	return r.parent.isVariant(status.Group) && len(r.parent.children) > 1 && r.parent.parent != nil
 }
 
 // forbidOutdatedMigrations forbids the live migration of each resource that needs a restart because its agent or
