@@ -254,7 +254,16 @@ var rootSettings = []string{"validate-with", "remote-tls-port", "remote-clear-po
 
 // HaveSameSettings reports whether two CIBs agree on the attributes of the root element that administrators set.
 func HaveSameSettings(a, b *etree.Element) bool {
-	return !slices.ContainsFunc(rootSettings, func(name string) bool { return document.Get(a, name) != document.Get(b, name) })
+	return slices.Equal(SettingsOf(a), SettingsOf(b))
+}
+
+// SettingsOf returns the values of the attributes that [HaveSameSettings] compares, in a fixed order.
+func SettingsOf(root *etree.Element) []string {
+	values := make([]string, len(rootSettings))
+	for i, name := range rootSettings {
+		values[i] = document.Get(root, name)
+	}
+	return values
 }
 
 // isRootUnchanged reports whether the root element has the same attributes and the same kinds of

@@ -29,7 +29,7 @@ func (c *Core) installMerged(ch choice) {
 		c.failWaiting()
 	}
 	c.adoptRecord(ch)
-	if c.hasTerms() && status.Config != configDigest(root) {
+	if c.hasTerms() && status.Config != settingsDigest(root) {
 		status.Done.dropConfigWrites()
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
@@ -73,6 +73,11 @@ func (c *Core) onUnusableDocument(ch choice, err error) {
 		c.adoptRecord(ch)
 		c.finishSync()
 	}
+}
+
+// settingsDigest extends [configDigest] by the attributes of the root element that administrators set.
+func settingsDigest(root *etree.Element) string {
+	return shortHash(configDigest(root), operation.SettingsOf(root))
 }
 
 // configDigest returns a digest of the configuration section.

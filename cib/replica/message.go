@@ -161,7 +161,7 @@ type statusPart struct {
 	Doubts  doubts                   `codec:"u,omitempty"`
 	// Revisions covers all nodes. In a snapshot, it covers only the local node.
 	Revisions revisions `codec:"v,omitempty"`
-	// Config is the digest of the configuration to which the results in Done refer.
+	// Config is the [settingsDigest] of the document to which the results in Done refer.
 	Config string `codec:"c,omitempty"`
 }
 

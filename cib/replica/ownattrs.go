@@ -233,7 +233,7 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		if st.Own == nil || st.Running && st.Lineage == source.Lineage && st.Digest == source.Digest {
 			continue
 		}
-		c.table.Restore(st.Own.Entries)
+		c.restoreEntries(m.Node, st.Own, nodeState(root, m.Node))
 		own, err := document.Parse(st.Own.State)
 		if err != nil {
 			continue // the member has no node state
@@ -255,6 +255,13 @@ func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), had, missed) || changed
 	}
 	return changed
+}
+
+// restoreEntries adds a node's own entries to the attribute table, except for those that a later update has replaced.
+func (c *Core) restoreEntries(node messaging.NodeID, own *ownAttrs, state *etree.Element) {
+	missed := c.missedUpdates(node, own.Revisions, state)
+	isOutdated := func(e attrs.Entry) bool { return slices.Contains(missed, e.Name) }
+	c.table.Restore(slices.DeleteFunc(slices.Clone(own.Entries), isOutdated))
 }
 
 // overridesSection reports whether the attributes in a member's snapshot take precedence over those in the status

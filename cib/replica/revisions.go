@@ -81,22 +81,28 @@ func (c *Core) countUpdate(from messaging.MemberID, up attrs.Update) {
 }
 
 // mergeRevisions merges the revisions that a node has reported into those of the chosen status section. It returns the
-// names of the attributes whose latest update the node has missed. The argument state is the node's element in the
-// chosen section. An update is ignored if the attribute has since been erased from that element.
+// result of [Core.missedUpdates].
 func (c *Core) mergeRevisions(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
+	missed = c.missedUpdates(node, own, state)
+	for name, rev := range own {
+		if !slices.Contains(missed, name) {
+			c.revisions.set(fmt.Sprint(node), name, rev)
+		}
+	}
+	return missed
+}
+
+// missedUpdates returns the names of the attributes whose latest update a node has missed, given the revisions that it has
+// reported. The argument state is the node's element in the chosen status section. An update is ignored if the attribute has
+// since been erased from that element.
+func (c *Core) missedUpdates(node messaging.NodeID, own map[string]revision, state *etree.Element) (missed []string) {
 	present := map[string]bool{}
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
 		present[document.Get(nv, "name")] = true
 	}
-	id := fmt.Sprint(node)
-	for name, rev := range c.revisions[id] {
+	for name, rev := range c.revisions[fmt.Sprint(node)] {
 		if rev.supersedes(own[name]) && present[name] != rev.Deleted {
 			missed = append(missed, name)
-		}
-	}
-	for name, rev := range own {
-		if !slices.Contains(missed, name) {
-			c.revisions.set(id, name, rev)
 		}
 	}
 	return missed

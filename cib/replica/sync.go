@@ -300,7 +300,7 @@ func (c *Core) sendParts(ch choice) {
 			sp.XML = document.Compact(st)
 		}
 		if c.hasTerms() {
-			sp.Config, sp.Revisions = configDigest(c.root), c.revisions
+			sp.Config, sp.Revisions = settingsDigest(c.root), c.revisions
 		}
 		if c.hasTerms() && c.sync.states[c.self].Resumed {
 			sp = c.resume.Status
