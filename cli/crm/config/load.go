@@ -166,7 +166,32 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	if o.Kind.Name == "node" {
 		document.Set(o.Element, "id", old.ID)
 	}
+	if merge && o.Kind.Name == grammar.FencingTopology {
+		c.noteLostLevels(old.Element, o.Element)
+	}
 	return c.put(o, old.Element)
+}
+
+// noteLostLevels names the targets that lose all their fencing levels when the topology is replaced. Any single device can
+// then fence such a node, even if it has two power supplies.
+func (c *Config) noteLostLevels(old, next *etree.Element) {
+	kept := levelTargets(next)
+	for _, target := range levelTargets(old) {
+		if !slices.Contains(kept, target) {
+			c.note("the new fencing_topology removes the levels of %s; list the levels of all nodes to keep them", target)
+		}
+	}
+}
+
+// levelTargets returns the distinct node names, patterns and attributes that have levels in a topology.
+func levelTargets(topology *etree.Element) []string {
+	var targets []string
+	for level := range document.Children(topology, "fencing-level") {
+		attribute := document.Get(level, "target-attribute") + "=" + document.Get(level, "target-value")
+		targets = append(targets, cmp.Or(document.Get(level, "target"), document.Get(level, "target-pattern"), attribute))
+	}
+	slices.Sort(targets)
+	return slices.Compact(targets)
 }
 
 // has reports whether the configuration already contains an object identical to o. If o is a group or clone, its
