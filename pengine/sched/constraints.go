@@ -37,6 +37,7 @@ func (s *scheduler) unpackConstraints() {
 			s.errorf("unsupported constraint type: " + e.Tag)
 		}
 	}
+	s.interleaveMinimumOrders()
 }
 
 // maxErrors limits the number of configuration errors that are recorded.

@@ -4,13 +4,10 @@
 package sched
 
 import (
-	"strings"
-
 	"github.com/beevik/etree"
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/internal/value"
-	"github.com/quorate/quorate/pengine/status"
 )
 
 // orderKind is the kind attribute of an ordering constraint.
@@ -146,6 +143,7 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	rel := orderRelation(kind, firstTask, sym)
 	if least := first.minRunnableInstances(e); least > 0 {
 		s.orderAfterMinInstances(document.ID(e), first, firstTask, then, thenTask, rel, least)
+		s.minimumOrders = append(s.minimumOrders, minimumOrder{first, then, firstTask, thenTask, rel})
 	} else {
 		orderByConstraint(first, firstTask, then, thenTask, rel)
 	}
@@ -153,56 +151,6 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 		orderByConstraint(then, inverse[thenTask], first, inverse[firstTask],
 			orderRelation(kind, inverse[firstTask], inverseOrder))
 	}
-}
-
-// minRunnableInstances returns the clone-min value for an ordering, which is the number of clone
-// instances that must be runnable. It returns 0 if the ordering applies to the clone as a whole.
-func (r *rsc) minRunnableInstances(e *etree.Element) int {
-	if r.Variant != status.Clone {
-		return 0
-	}
-	if _, has := r.Meta["clone-min"]; has {
-		return r.cloneMin()
-	}
-	if all, set := boolAttr(e, "require-all"); set && !all {
-		return 1
-	}
-	return 0
-}
-
-func (s *scheduler) orderAfterMinInstances(
-	id string, first *rsc, firstTask string, then *rsc, thenTask string, rel relation, least int,
-) {
-	met := s.pseudoAction("clone-one-or-more:" + id)
-	met.minRunnable = least
-	for _, k := range first.children {
-		s.addOrdering(ordering{
-			first:      k,
-			firstKey:   k.key(firstTask),
-			thenAction: met,
-			rel:        relMinRunnable | relFirstImpliesThenGraphed,
-		})
-	}
-	s.addOrdering(ordering{
-		firstAction: met, then: then, thenKey: then.key(thenTask), rel: rel | relUnrunnableFirstBlocks,
-	})
-}
-
-// orderSetMembers orders two resources that a constraint lists in its resource sets. Unlike Pacemaker, it respects the clone-min
-// of the first resource, as an order without sets does.
-func (s *scheduler) orderSetMembers(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
-	if first == then || !first.needsMinimumFor(firstTask, rel) {
-		orderByConstraint(first, firstTask, then, thenTask, rel)
-		return
-	}
-	id := strings.Join([]string{first.ID, firstTask, then.ID, thenTask}, ":")
-	s.orderAfterMinInstances(id, first, firstTask, then, thenTask, rel, first.cloneMin())
-}
-
-// needsMinimumFor reports whether the clone-min of a set's member applies to an order after one of its tasks.
-func (r *rsc) needsMinimumFor(task string, rel relation) bool {
-	return r.cloneMin() > 0 && (task == taskStart || task == taskPromote) &&
-		rel&(relUnrunnableFirstBlocks|relAsymmetric) != 0 && r.s.c.IsRunByQuorate()
 }
 
 // orderSet orders the members of a resource set.
@@ -279,7 +227,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 		any := s.pseudoAction("one-or-more:" + document.ID(set1))
 		any.minRunnable = 1
 		for _, r := range list1 {
-			if r.needsMinimumFor(task1, rel) && r.cloneMin() > 1 {
+			if r.needsMinimumFor(task1, rel) {
 				s.c.Warnings = appendNew(s.c.Warnings, "constraint "+id+" ignores the clone-min of "+r.ID+
 					", because its set has require-all=false")
 			}
@@ -291,9 +239,7 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 			})
 		}
 		for _, r := range list2 {
-			s.addOrdering(ordering{
-				firstAction: any, then: r, thenKey: r.key(task2), rel: rel | relUnrunnableFirstBlocks,
-			})
+			any.orderBefore(r, task2, rel|relUnrunnableFirstBlocks)
 		}
 		return true
 	}

@@ -33,6 +33,7 @@ type scheduler struct {
 	metas           map[metaKey]*opMeta // cache of configured operation meta-attributes
 	simpleNodeNames bool                // node names are unique and there are no guest nodes
 	orderings       []*ordering         // ordering constraints that applyOrderings will process
+	minimumOrders   []minimumOrder      // see interleaveMinimumOrders
 	locations       []*location         // in the order in which they were unpacked
 	noMigration     []string            // IDs of the resources that an earlier round could neither migrate nor keep running
 	futile          futileActions

@@ -1,0 +1,189 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/lrmd"
+)
+
+// A machine needs one of two storage paths on its own node. It must not migrate to a node before a path has started there.
+func TestMigrationWaitsForASetThatDoesNotRequireAll(t *testing.T) {
+	withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
+		l := layout{basicLayout: basicLayout{
+			resources: cloneXML("ones", plainXML("clone1")) + cloneXML("twos", plainXML("clone2")) +
+				plainXML("vm", fmt.Sprint("allow-migrate=", migrates)),
+			constraints: `<rsc_order id="order"><resource_set id="paths" sequential="false" require-all="false">
+<resource_ref id="ones"/><resource_ref id="twos"/></resource_set><resource_set id="then"><resource_ref id="vm"/></resource_set></rsc_order>
+<rsc_location id="home" rsc="vm" node="node1" score="1000"/>`,
+		}}
+		c := newCluster(t, 1, 3, l.config())
+		w := watchLayout(c, l)
+		switchStandby(c, c.nodes[0], "on")
+		c.runFor(30 * time.Second)
+		c.slow["clone1 start"], c.slow["clone2 start"] = 10*time.Second, 10*time.Second
+		c.onAgent = func(n *simNode, op lrmd.Op) {
+			w.see(n, op)
+			if op.Resource == "vm" && (op.Action == "start" || op.Action == "migrate_from") && !n.hasRole("clone1") && !n.hasRole("clone2") {
+				w.report("%s of vm on %s without a path", op.Action, n.name)
+			}
+		}
+		switchStandby(c, c.nodes[0], "off")
+		c.runFor(time.Minute)
+		if len(w.broken) > 0 || c.runningOn("vm") != "node1" {
+			t.Errorf("vm runs on %q\n%s", c.runningOn("vm"), w.story())
+		}
+	})
+}
+
+// The order "stop batch, then start vm" must also hold for a migration if the stop of the batch job fails or cannot run.
+func TestMigrationWaitsForAStopThatDoesNotSucceed(t *testing.T) {
+	blocking := `<primitive id="batch" class="ocf" provider="pacemaker" type="Dummy"><operations>
+<op id="batch-stop" name="stop" interval="0" on-fail="block"/></operations></primitive>`
+	for name, batch := range map[string]string{
+		"primitive": blocking, "group": `<group id="jobs">` + blocking + `</group>`, "clone": cloneXML("jobs", blocking),
+	} {
+		for _, symmetrical := range []string{"false", "true"} {
+			t.Run(name+"/symmetrical="+symmetrical, func(t *testing.T) {
+				withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
+					top := "jobs"
+					if name == "primitive" {
+						top = "batch"
+					}
+					l := layout{basicLayout: basicLayout{
+						resources: plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) + batch,
+						constraints: homeXML("vm", "node1") + banXML("vm", "node3") + banXML(top, "node1") + banXML(top, "node3") +
+							fmt.Sprintf(`<rsc_colocation id="apart" rsc="%s" with-rsc="vm" score="-INFINITY"/>
+<rsc_order id="room" first="%[1]s" first-action="stop" then="vm" then-action="start" symmetrical="%s"/>`, top, symmetrical),
+					}}
+					c := newCluster(t, 1, 3, l.config())
+					w := watchLayout(c, l)
+					if c.runningOn("vm") != "node1" || c.runningOn("batch") != "node2" {
+						t.Fatalf("vm runs on %q and batch on %q", c.runningOn("vm"), c.runningOn("batch"))
+					}
+					c.failures["batch stop node2"] = 1
+					putInStandby(c, c.nodes[0])
+					c.runFor(time.Minute)
+					if c.runningOn("vm") == "node2" {
+						t.Errorf("vm runs on node2, although the stop of batch has failed there\n%s", w.story())
+					}
+				})
+			})
+		}
+	}
+}
+
+// An asymmetrical order blocks the stop or demotion of a resource, because its first resource is disabled. The action must stay
+// blocked however it becomes necessary, the prerequisite must stay too, and no second instance may take the role.
+func TestBlockedActionStaysBlockedWhenAPrerequisiteRequiresIt(t *testing.T) {
+	kinds := []struct{ name, xml, then, role, ending string }{
+		{"primitive", plainXML("b"), "b", "b", "stop"},
+		{"group", groupXML("g", "b", "b2"), "g", "b", "stop"},
+		{"clone", cloneXML("g", plainXML("clb"), "clone-max=1"), "g", "clb", "stop"},
+		{"interleaved", cloneXML("g", plainXML("clb"), "clone-max=1", "interleave=true"), "g", "clb", "stop"},
+		{"promoted", cloneXML("g", statefulXML("clb"), "promotable=true"), "g+", "clb+", "demote"},
+		{"promoted-interleaved", cloneXML("g", statefulXML("clb"), "promotable=true", "interleave=true"), "g+", "clb+", "demote"},
+		{"promoted-notify", cloneXML("g", statefulXML("clb"), "promotable=true", "notify=true"), "g+", "clb+", "demote"},
+		{"promoted-stop", cloneXML("g", statefulXML("clb"), "promotable=true"), "g", "clb", "stop"},
+	}
+	bases := map[string]func(meta ...string) string{
+		"primitive": func(meta ...string) string { return plainXML("clbase", meta...) },
+		"clone": func(meta ...string) string {
+			return cloneXML("bases", plainXML("clbase"), append(meta, "interleave=true")...)
+		},
+		"minimum": func(meta ...string) string {
+			return cloneXML("bases", plainXML("clbase"), append(meta, "clone-min=2")...)
+		},
+	}
+	for _, k := range kinds {
+		for baseName, base := range bases {
+			for _, trigger := range []string{"disable", "standby", "failure", "power"} {
+				if k.name == "promoted-stop" && baseName == "primitive" && trigger == "power" {
+					continue // The surviving instances cannot stop, so the lost prerequisite has to start under them.
+				}
+				t.Run(k.name+"/"+baseName+"/"+trigger, func(t *testing.T) {
+					first := "bases"
+					if baseName == "primitive" {
+						first = "clbase"
+					}
+					top, _ := sideOf(k.then, "", "")
+					id, _ := sideOf(k.role, "", "")
+					l := layout{basicLayout: basicLayout{
+						resources: plainXML("spare", "target-role=Stopped") + base() + k.xml,
+						constraints: orderXML(first, k.then) + homeXML(first, "node1") + homeXML(top, "node1") + fmt.Sprintf(
+							`<rsc_order id="order" first="spare" first-action="start" then="%s" then-action="%s" symmetrical="false"/>`, top, k.ending),
+						needs: chainOf(false, "clbase", k.role),
+					}, most: map[string]int{"clb+": 1, "b": 1}}
+					c := newCluster(t, 1, 3, l.config())
+					w := watchLayout(c, l)
+					n := w.holders(k.role, nil, false)[0]
+					c.onAgent = func(n *simNode, op lrmd.Op) {
+						w.see(n, op)
+						if op.Resource == id && op.Action == k.ending {
+							w.report("%s of %s before spare has started", op.Action, id)
+						}
+					}
+					switch trigger {
+					case "disable":
+						c.modifyElement(base("target-role=Stopped"))
+					case "standby":
+						putInStandby(c, n)
+					case "failure":
+						w.kill("clbase", n)
+					case "power":
+						w.powerOff(n)
+					}
+					c.runFor(time.Minute)
+					if len(w.broken) > 0 {
+						t.Errorf("%s", w.story())
+					}
+				})
+			}
+		}
+	}
+}
+
+// The order "stop vm, then start batch" keeps the batch job from starting until the machine has left, even if it migrates.
+func TestStartWaitsForTheMigrationThatMakesRoomForIt(t *testing.T) {
+	vm := func(migrates bool) string { return plainXML("vm", fmt.Sprint("allow-migrate=", migrates)) }
+	for _, symmetrical := range []string{"false", "true"} {
+		for _, top := range []string{"vm", "vms"} {
+			t.Run(top+"/symmetrical="+symmetrical, func(t *testing.T) {
+				withControl(t, "allow-migrate", func(t *testing.T, migrates bool) {
+					xml := vm(migrates)
+					if top == "vms" {
+						xml = `<group id="vms">` + xml + `</group>`
+					}
+					l := layout{basicLayout: basicLayout{
+						resources: xml + plainXML("batch"),
+						constraints: homeXML(top, "node1") + banXML("batch", "node2") + banXML("batch", "node3") +
+							fmt.Sprintf(`<rsc_location id="wait" rsc="batch" node="node1" score="-INFINITY"/>
+<rsc_location id="pin" rsc="%s" node="node1" score="INFINITY"/>
+<rsc_order id="room" first="%[1]s" first-action="stop" then="batch" then-action="start" symmetrical="%s"/>`, top, symmetrical),
+					}}
+					c := newCluster(t, 1, 3, l.config())
+					w := watchLayout(c, l)
+					if c.runningOn("vm") != "node1" || c.runningOn("batch") != "" {
+						t.Fatalf("vm runs on %q and batch on %q", c.runningOn("vm"), c.runningOn("batch"))
+					}
+					c.slow["vm stop"], c.slow["vm migrate_to"] = 10*time.Second, 10*time.Second
+					c.onAgent = func(n *simNode, op lrmd.Op) {
+						w.see(n, op)
+						if op.Resource == "batch" && op.Action == "start" && (n.hasRole("vm") || n.isRunningAction("vm", "migrate_to")) {
+							w.report("start of batch on %s before vm has left", n.name)
+						}
+					}
+					c.modify("constraints", banXML(top, "node1")+`<rsc_location id="wait" rsc="batch" node="node1" score="0"/>`)
+					c.runFor(time.Minute)
+					if len(w.broken) > 0 || c.runningOn("batch") != "node1" {
+						t.Errorf("batch runs on %q\n%s", c.runningOn("batch"), w.story())
+					}
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package sched
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/internal/value"
+	"github.com/quorate/quorate/pengine/status"
+)
+
+// This file creates the orderings for clone-min and require-all=false. Such an order runs through a pseudo action that is
+// runnable if enough prerequisites are.
+
+// A minimumOrder is an order constraint without sets that needs only some instances of its first resource.
+type minimumOrder struct {
+	first, then         *rsc
+	firstTask, thenTask string
+	rel                 relation
+}
+
+// minRunnableInstances returns the clone-min value for an ordering, which is the number of clone
+// instances that must be runnable. It returns 0 if the ordering applies to the clone as a whole.
+func (r *rsc) minRunnableInstances(e *etree.Element) int {
+	if r.Variant != status.Clone {
+		return 0
+	}
+	if _, has := r.Meta["clone-min"]; has {
+		return r.cloneMin()
+	}
+	if all, set := boolAttr(e, "require-all"); set && !all {
+		return 1
+	}
+	return 0
+}
+
+func (s *scheduler) orderAfterMinInstances(
+	id string, first *rsc, firstTask string, then *rsc, thenTask string, rel relation, least int,
+) {
+	met := s.pseudoAction("clone-one-or-more:" + id)
+	met.minRunnable = least
+	for _, k := range first.children {
+		s.addOrdering(ordering{
+			first:      k,
+			firstKey:   k.key(firstTask),
+			thenAction: met,
+			rel:        relMinRunnable | relFirstImpliesThenGraphed,
+		})
+	}
+	if !rel.is(relAsymmetric) || !s.c.IsRunByQuorate() {
+		rel |= relUnrunnableFirstBlocks // This would also stop a running resource, which an asymmetrical order must not do.
+	}
+	met.orderBefore(then, thenTask, rel)
+}
+
+// orderBefore orders the pseudo action of a minimum before a task of a resource, and before the live migrations that replace
+// that task.
+func (a *action) orderBefore(then *rsc, task string, rel relation) {
+	a.s.addOrdering(ordering{firstAction: a, then: then, thenKey: then.key(task), rel: rel})
+	if task != taskStart && task != taskStop || !a.s.c.IsRunByQuorate() {
+		return
+	}
+	for _, m := range then.migratingPrimitives() {
+		a.s.addOrdering(ordering{firstAction: a, then: m, thenKey: m.key(taskMigrateTo), rel: relOrdered})
+	}
+}
+
+// interleaveMinimumOrders pairs the instances of two clones although the first has a clone-min, provided that the second is
+// interleaved and must run beside the first. Without such a colocation, clone-min replaces the pairing, because its usual
+// purpose is to let the second clone run on other nodes. Call the method after all constraints have been parsed.
+func (s *scheduler) interleaveMinimumOrders() {
+	for _, o := range s.minimumOrders {
+		isBeside := func(c *colocation) bool {
+			return c.primary == o.first && c.score >= infinity && c.attr == status.AttrName
+		}
+		if s.c.IsRunByQuorate() && o.first.cloneMin() > 0 && o.then.Variant >= status.Clone && value.True(o.then.Meta["interleave"]) &&
+			slices.ContainsFunc(o.then.thisWithColocations(), isBeside) {
+			orderByConstraint(o.first, o.firstTask, o.then, o.thenTask, o.rel)
+		}
+	}
+}
+
+// orderSetMembers orders two resources that a constraint lists in its resource sets. Unlike Pacemaker, it also enforces the
+// clone-min of the first resource.
+func (s *scheduler) orderSetMembers(first *rsc, firstTask string, then *rsc, thenTask string, rel relation) {
+	orderByConstraint(first, firstTask, then, thenTask, rel)
+	if first != then && first.needsMinimumFor(firstTask, rel) {
+		id := strings.Join([]string{first.ID, then.ID, thenTask}, ":")
+		s.orderAfterMinInstances(id, first, firstTask, then, thenTask, rel, first.cloneMin())
+	}
+}
+
+// needsMinimumFor reports whether an order after a task of a set's member needs more than one running instance of that member.
+func (r *rsc) needsMinimumFor(task string, rel relation) bool {
+	return r.cloneMin() > 1 && task == taskStart && rel&(relUnrunnableFirstBlocks|relAsymmetric) != 0 && r.s.c.IsRunByQuorate()
+}
