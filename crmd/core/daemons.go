@@ -217,7 +217,8 @@ func (c *Core) escalateLongOutages() {
 	switch vital := d.failingNames(now, step.CIBDaemon, step.ExecutorDaemon); {
 	case vital != "" && c.canBeReplaced():
 		executor := d.outages[step.ExecutorDaemon]
-		if c.node.Withdraw(vital, executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)) {
+		canStop := executor.Length(now) < reportAfter || !executor.IsFailing(d.checkedAt)
+		if c.node.Withdraw(vital, max(executor.Length(now), d.outages[step.CIBDaemon].Length(now)), canStop) {
 			c.requestOwnFencing(vital)
 		}
 	case c.dc != nil && d.unusableNames(now, withdrawAfter, step.SchedulerDaemon, step.TransitionDaemon) != "",

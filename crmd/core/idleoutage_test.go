@@ -40,15 +40,14 @@ func TestRefreshFailsIfANodeThatMayRunAnUnmanagedServiceCannotProbe(t *testing.T
 		c.runFor(5 * time.Second)
 		c.moveByHand("r0", c.nodes[0], c.nodes[2])
 		fail()
-		c.runFor(time.Minute)
+		if c.runFor(time.Minute); len(c.fenced) > 0 {
+			c.fatalf("fenced: %v", c.fenced)
+		}
 		refresh := cleanupOf("r0")
 		c.nodes[0].handleEvent(refresh)
 		c.runFor(10 * time.Second)
 		if err := c.nodes[0].replies[refresh.Token]; err == nil || !strings.Contains(err.Error(), "node3") {
 			c.fatalf("the refresh returned %v, want an error that names node3", err)
-		}
-		if len(c.fenced) > 0 {
-			c.fatalf("fenced: %v", c.fenced)
 		}
 	})
 }

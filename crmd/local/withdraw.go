@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/crmd/fsa"
 	"github.com/quorate/quorate/crmd/history"
@@ -18,16 +19,17 @@ import (
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
 // Withdraw takes this node out of the cluster because the named daemons are unusable. The
-// other nodes can then recover this node's resources. The canStop argument is true if the
-// executor works. Call Withdraw repeatedly for as long as the outage lasts.
+// other nodes can then recover this node's resources. The outage has lasted for the given length, and
+// canStop is true if the executor works. Call Withdraw repeatedly for as long as the outage lasts.
 //
 // A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports that the node must be fenced.
 // If fencing is disabled, the node first stops its resources if possible (ADR 27). A node that is in maintenance, or
 // whose resources are all unmanaged, stays in the cluster, because no other node would recover them.
 //
 // An idle node also stays while any resource is unmanaged. An administrator may have started that resource here, and
-// a refresh would succeed without finding it if the node had left.
-func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
+// a refresh would succeed without finding it if the node had left. Once the DC has sent it an action, the node withdraws as if it
+// ran resources, because the cluster would otherwise wait for that action.
+func (l *Node) Withdraw(daemons string, length time.Duration, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false
 	}
@@ -37,11 +39,13 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	// resource has in fact stopped. Do not exit cleanly then, because that would disarm the watchdog or the SBD watcher
 	// that the fencing relies on.
 	needsReset := settings.Fencing && (l.watchdog.armed > 0 || l.isReliedOn(bySBD)) && l.Runs(l.uuid)
-	if !l.mayHoldResources() && !needsReset {
-		if !settings.AnyUnmanaged {
-			l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
-			l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
-		}
+	switch {
+	case l.mayHoldResources() || needsReset:
+	case !settings.AnyUnmanaged:
+		l.Log(step.Error, "leaving the cluster until the failed local daemons work again", "daemons", daemons)
+		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
+		return false
+	case l.lastOrderAt < l.Now.Mono-length:
 		return false
 	}
 	l.findExemptions()

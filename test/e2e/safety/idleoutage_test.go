@@ -42,22 +42,30 @@ func TestRefreshFailsUntilAnIdleNodeCanProbeAgain(t *testing.T) {
 	}
 }
 
-// The idle node3 stays in the cluster without one of its daemons, because another resource is unmanaged. A managed
-// service that is sent there must still come up, on another node.
+// The idle node3 stays in the cluster without one of its daemons, because another resource is unmanaged. The cluster must
+// not keep waiting for an action that it sends there, whether that is a start or a probe.
 func TestServiceIsRecoveredFromAnIdleNodeWithAFailedDaemon(t *testing.T) {
-	for _, daemon := range []string{"cibd", "lrmd"} {
-		t.Run(daemon, func(t *testing.T) {
-			c := newClusterForOutage(t, daemon, service+"\nlocation home svc 100: node1\n"+
-				"primitive app ocf:test:service params mark=app meta is-managed=false")
-			c.awaitService(1)
-			c.signal(3, daemon, syscall.SIGTERM)
-			c.checkNoFencing(beyondWithdrawal)
-			c.write("hold-fencing", 0o644, "")
-			c.run(1, "crm resource move svc node3")
-			lab.Until(t, limit, "the device runs", c.fileContains("fencing.log", "fenced"))
-			c.powerOff(3)
-			c.check(os.Remove(c.path("hold-fencing")))
-			c.awaitService(1)
-		})
+	for action, send := range map[string]func(*cluster){
+		"start": func(c *cluster) { c.run(1, "crm resource move svc node3") },
+		"probe": func(c *cluster) {
+			c.loadConfig(1, "primitive extra ocf:test:service params mark=extra\norder after Mandatory: svc extra")
+			c.check(os.Remove(c.path("active-node1")))
+		},
+	} {
+		for _, daemon := range []string{"cibd", "lrmd"} {
+			t.Run(action+"/"+daemon, func(t *testing.T) {
+				c := newClusterForOutage(t, daemon, service+" op monitor interval=1s\nlocation home svc 100: node1\n"+
+					"primitive app ocf:test:service params mark=app meta is-managed=false")
+				c.awaitService(1)
+				c.signal(3, daemon, syscall.SIGTERM)
+				c.checkNoFencing(beyondWithdrawal)
+				c.write("hold-fencing", 0o644, "")
+				send(c)
+				lab.Until(t, limit, "the device runs", c.fileContains("fencing.log", "fenced"))
+				c.powerOff(3)
+				c.check(os.Remove(c.path("hold-fencing")))
+				c.awaitService(1)
+			})
+		}
 	}
 }
