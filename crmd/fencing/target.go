@@ -180,10 +180,10 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
-	case (c.hasEscaped(m, o) || !l.hasActed() && c.hasRebooted(m, o)) && !o.isClientPowerOff():
+	case c.hasRebooted(m, o) && !o.isClientPowerOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.hasActed():
-		return "" // A level is never canceled halfway.
+		return "" // Nothing else cancels a level halfway.
 	case o.wasRefused && o.req.Epoch != c.log.epoch && !slices.ContainsFunc(o.requests(), isFromClient):
 		return "the membership has changed, and another partition may have fenced " + o.req.Target
 	case c.standingFor(m, o) == Minority:
