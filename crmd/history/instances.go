@@ -144,11 +144,12 @@ func (r *Resource) hasUnrecoveredFault() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(records)), showsFault)
 }
 
-// showsFault is like [IsFailure], but ignores a probe that has found a healthy service.
+// showsFault is like [IsFailure], but ignores a probe that has found a working service, and a degraded result.
 func showsFault(record *etree.Element) bool {
 	rc := document.Get(record, "rc-code")
 	isProbe := document.Get(record, "operation") == "monitor" && status.HistoryInterval(record) == 0
-	return IsFailure(record) && (!isProbe || rc != "0" && rc != "8")
+	isWorking := isProbe && slices.Contains([]string{"0", "8", "190", "191"}, rc) || isDegraded(record)
+	return IsFailure(record) && !isWorking
 }
 
 // Disown deletes the history of a resource and no longer counts the resource as active, although it may keep running.

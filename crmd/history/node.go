@@ -209,6 +209,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	records := Records(res, n.name, origin, meta)
 	r.markIfNeverActive(res, records)
 	r.annotate(res, records, n.unconfirmed[op.Resource], n.instances.For(op).Promoted)
+	r.keepFailureFrom(records[0])
 	records = append(r.displacedBy(records[0]), records...)
 	r.Given = op.Params
 	n.instances.Observe(res)

@@ -57,7 +57,7 @@ func (s *service) healthy() bool { return s.active() && s.started && !s.sick && 
 // An agentFault makes the next run of an action go wrong.
 type agentFault struct {
 	resource, action string
-	how              string        // "error", "timeout" or "unkillable"
+	how              string        // "error", "timeout", "unkillable", or "degraded" for a monitor
 	lasts            time.Duration // how long an unkillable agent keeps running after its timeout
 }
 
@@ -108,6 +108,8 @@ func (r *agentRun) begin() {
 			r.interrupt()
 			r.end(lrmd.Result{ExitCode: outcome.GenericError})
 		})
+	case "degraded":
+		r.after(takes, func() { r.end(lrmd.Result{ExitCode: outcome.Degraded}) })
 	case "timeout":
 		r.after(op.Timeout, func() {
 			r.interrupt()

@@ -1,0 +1,92 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package stack
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// playObserved runs a scenario. It calls prepare before the cluster starts, and observe after each event.
+func playObserved(t *testing.T, text string, prepare, observe func(*world)) (string, *Failure) {
+	t.Helper()
+	s, err := Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var trace bytes.Buffer
+	w := newWorld(s, &trace)
+	prepare(w)
+	for w.begin(); w.failure == nil && !w.finished; w.advance() {
+		observe(w)
+	}
+	for line := range strings.Lines(trace.String()) {
+		if strings.Contains(line, "STEP") || strings.Contains(line, "agent") || strings.Contains(line, "result of web monitor") {
+			t.Log(strings.TrimSpace(line))
+		}
+	}
+	return trace.String(), w.failure
+}
+
+// A monitor with on-fail=fence fails once, and the fence device has a delay. A later result that arrives during the delay
+// must not cancel the fencing. In the control, the next monitor succeeds.
+func TestLaterMonitorResultDoesNotCancelFencing(t *testing.T) {
+	const text = `cluster nodes=3
+device kind=switch delay=15s
+resource name=web prefer=node2 on-fail=fence
+write
+fail-action resource=web action=monitor how=error after=5s`
+	for name, step := range map[string]string{
+		"control":                  "",
+		"the next run is degraded": "\nfail-action resource=web action=monitor how=degraded after=10s",
+		"another monitor fails":    "\nfail-action resource=web action=monitor how=error after=11s",
+	} {
+		t.Run(name, func(t *testing.T) {
+			addMonitor := func(w *world) {
+				operations := document.ByID(w.nodes[0].disk.stored, "op", "web-monitor").Parent()
+				document.Add(operations, "op", "id", "web-second", "name", "monitor", "interval", "6s")
+			}
+			trace, failure := playObserved(t, text+step+"\nwrite after=60s", addMonitor, func(*world) {})
+			if failure != nil || !strings.Contains(trace, "the fence agent starts: reboot node2") {
+				t.Errorf("node2 was not fenced; failure: %v", failure)
+			}
+		})
+	}
+}
+
+// A monitor reports "degraded" once, and succeeds from then on. A minute later, an administrator refreshes the service while
+// a dependent resource is stopping, which delays the probe. The administrator then changes a parameter that identifies the
+// service. The service must still be stopped with its old parameters, or a later move starts a second copy.
+func TestPastDegradedResultDoesNotHideParameterChange(t *testing.T) {
+	const (
+		degraded = "\nfail-action resource=web action=monitor how=degraded"
+		refresh  = "\nrefresh resource=web after=2s"
+		text     = `cluster nodes=3
+resource name=web prefer=node2
+resource name=app after=web stop=15s` + degraded + `
+disable resource=app for=30s after=70s` + refresh + `
+set resource=web after=3s
+move resource=web to=node3 after=90s`
+	)
+	// The simulated agent normally accepts the new parameters after a refresh. A real agent does not.
+	requireOldParams := func(w *world) {
+		if s := w.machine("node2").services["web"]; s != nil {
+			s.forgotten = false
+		}
+	}
+	for name, omitted := range map[string]string{
+		"control without the degraded result": degraded,
+		"control without the refresh":         refresh,
+		"scenario":                            "",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if _, failure := playObserved(t, strings.Replace(text, omitted, "", 1), func(*world) {}, requireOldParams); failure != nil {
+				t.Error(failure)
+			}
+		})
+	}
+}
